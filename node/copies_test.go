@@ -135,8 +135,8 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 		if w := s.Send(2, eve, "POST", "/v1/users/me/import", archive); json.Unmarshal(w.Body.Bytes(), &done) != nil || w.Code != http.StatusOK {
 			t.Fatalf("import: %d %s", w.Code, w.Body)
 		}
-		if done.Votes != 1 || len(done.Skipped) != 1 || done.Skipped[0].Type != "poll-votes" {
-			t.Errorf("the import reports %+v, want ada's vote, and that bob's is missing", done)
+		if done.Votes != 1 || len(done.Skipped) != 2 || done.Skipped[0].Type != "recipients" || done.Skipped[1].Type != "poll-votes" {
+			t.Errorf("the import reports %+v, want ada's vote, and that bob is missing as a recipient and as a voter", done)
 		}
 		exported := map[string][]byte{}
 		for line := range strings.Lines(archive) {

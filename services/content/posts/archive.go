@@ -150,6 +150,9 @@ func lost(archived, made social.Post) (all []social.Skip) {
 	if archived.Quote != "" && made.Quote == "" {
 		all = append(all, social.Skip{Type: "quote", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it quotes does not exist here or cannot be quoted"})
 	}
+	if len(archived.Recipients()) > 0 {
+		all = append(all, social.Skip{Type: "recipients", Reason: social.SkipNotImportable, Detail: "the post was imported, but is not addressed to anybody"})
+	}
 	if archived.Poll != nil && archived.Poll.Voters > 0 {
 		all = append(all, social.Skip{Type: "poll-votes", Reason: social.SkipNotImportable, Detail: "the poll was imported without its votes, which belong to the voters"})
 	}
@@ -171,55 +174,6 @@ func withoutVotes(p *social.Poll) *social.NewPoll {
 func (s *Service) newImporter(who social.Identity, n int) *importer {
 	slot, _ := social.SlotOf(who.User)
 	return &importer{Service: s, who: who, slot: slot, skipped: make([]string, n), ids: map[string]string{}}
-}
-
-// ImportEdits records archived texts of posts that Import created for
-// who. For each it returns the reason for skipping it, or "".
-func (s *Service) ImportEdits(ctx context.Context, who social.Identity, edits []social.ArchivedEdit) (skipped []string, err error) {
-	im := s.newImporter(who, len(edits))
-	var keys []store.Key
-	for i, e := range edits {
-		_, isID := social.SlotOf(e.Post)
-		post := im.derived(e.Post)
-		edit := ""
-		if !isID || validateTexts(e.Text, "") != nil || !im.validEditTime(e.Post, e.At) {
-			im.skipped[i] = social.SkipInvalid
-		} else {
-			edit = importedEdit(im.slot, e.At, post)
-		}
-		keys = append(keys, schema.Post(post), schema.Edit(post, edit))
-	}
-	if len(keys) == 0 {
-		return nil, nil
-	}
-	rows, err := s.rows.GetMany(ctx, keys)
-	if err != nil {
-		return nil, fmt.Errorf("look for imported edits: %w", err)
-	}
-	var next batch
-	named := map[store.Key]bool{}
-	for i, e := range edits {
-		edit := keys[2*i+1]
-		switch {
-		case im.skipped[i] != "":
-		case !rows[2*i].Exists() || rows[2*i+1].Exists():
-			im.skipped[i] = social.SkipExists
-		case named[edit]:
-			im.skipped[i] = social.SkipRepeated
-		default:
-			named[edit] = true
-			put := store.Mutation{Key: edit, Op: store.Put, Value: schema.EncodeEdit(e.At, e.Text)}
-			if err := next.add(ctx, s.rows, len(e.Text), put); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return im.skipped, next.flush(ctx, s.rows)
-}
-
-// importedEdit returns the id of an imported edit.
-func importedEdit(slot uint16, at time.Time, post string) string {
-	return social.DerivedID(slot, at, "edit", post)
 }
 
 // importer is the state of one import.

@@ -1,9 +1,9 @@
 // Package accountarchive exports an account to a file for its owner, and imports such a file. The file has
-// one JSON object per line: the profile, posts with their files, likes, bookmarks, pins, votes,
-// relations to other accounts, and lists.
+// one JSON object per line: the profile, published and scheduled posts with their files, likes, bookmarks,
+// pins, votes, relations to other accounts, lists and settings.
 //
-// The first line identifies the file, and the last one shows that it is complete. An import can be
-// repeated, or interrupted and restarted: existing items are skipped. The package also imports
+// The first line identifies the file, and the last one counts its lines and names what it omits. An import can
+// be repeated, or interrupted and restarted: existing items are skipped. The package also imports
 // Mastodon's archive, and imports and exports its CSV files.
 package accountarchive
 
@@ -13,7 +13,9 @@ import (
 	"io"
 	"time"
 
+	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // Users is what the service needs of services/accounts/users.
@@ -22,6 +24,7 @@ type Users interface {
 	GetMany(ctx context.Context, ids []string) ([]social.User, error)
 	IDs(ctx context.Context, names []string) ([]string, error)
 	Update(ctx context.Context, who social.Identity, ref string, patch social.UserPatch) (social.User, error)
+	Security(ctx context.Context, who social.Identity, ref string) (social.Security, error)
 	MutedWords(ctx context.Context, who social.Identity, ref string) ([]string, error)
 	MuteWords(ctx context.Context, who social.Identity, ref string, words []string) error
 	PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error)
@@ -31,7 +34,8 @@ type Users interface {
 // Posts is what the service needs of services/content/posts.
 type Posts interface {
 	Archive(ctx context.Context, author, after string, limit int) (posts []social.ArchivedPost, last string, err error)
-	History(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.PostVersion], error)
+	ArchiveEdits(ctx context.Context, p social.ArchivedPost, visit func(social.ArchivedEdit) error) error
+	CheckArchived(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error)
 	Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) ([]social.PostImport, error)
 	HasImported(ctx context.Context, who social.Identity, id string) (bool, error)
 	Bookmarks(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error)
@@ -51,6 +55,9 @@ type Graph interface {
 	FollowWith(ctx context.Context, who social.Identity, ref, other string, patch social.FollowPatch) error
 	Following(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Followers(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	SentFollowRequests(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	FollowRequests(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Requests(ctx context.Context, who social.Identity, ref string, d social.RequestDirection, pageReq social.PageRequest) (social.Page[social.User], error)
 	Befriend(ctx context.Context, who social.Identity, ref, friend string) (social.Friendship, error)
 	Block(ctx context.Context, who social.Identity, ref, other string) error
 	MuteWith(ctx context.Context, who social.Identity, ref, other string, o social.MuteOptions) error
@@ -92,27 +99,25 @@ type Media interface {
 	SetPictureFrom(ctx context.Context, who social.Identity, user social.User, place, id string) error
 }
 
-// Service exports and imports accounts. It is safe for concurrent use.
+// Service exports and imports accounts. All fields up to Now are required. It is safe for concurrent use.
 type Service struct {
-	// Federation, which may be nil, finds accounts of other servers. Set it before the first import.
+	Rows          store.Rows
+	Users         Users
+	Posts         Posts
+	Graph         Graph
+	Lists         Lists
+	Filters       Filters
+	Media         Media
+	Notifications Notifications
+	Jobs          Jobs
+	Now           func() time.Time
+
+	// Limit limits the posts that an account schedules by importing them.
+	Limit *ratelimit.Limiter
+	// Federation finds accounts of other servers.
 	Federation Federation
 	// Dir holds Mastodon's archives while they are imported; "" means the system's temporary directory.
 	Dir string
-
-	users   Users
-	posts   Posts
-	graph   Graph
-	lists   Lists
-	filters Filters
-	media   Media
-	now     func() time.Time
-
-	notifications Notifications
-}
-
-// New returns the service. Now is the wall clock.
-func New(users Users, posts Posts, graph Graph, lists Lists, filters Filters, media Media, notifications Notifications, now func() time.Time) *Service {
-	return &Service{users: users, posts: posts, graph: graph, lists: lists, filters: filters, media: media, notifications: notifications, now: now}
 }
 
 // The types of lines, in file order.
@@ -120,8 +125,10 @@ const (
 	typeHeader      = "grapevine-export"
 	typeFile        = "file" // before the line that uses it
 	typeProfile     = "profile"
+	typeEmail       = "email"
 	typePost        = "post"
 	typeEdit        = "edit" // after its post, latest first
+	typeScheduled   = "scheduled-post"
 	typeBookmark    = string(social.MarkBookmark)
 	typeVote        = "vote"
 	typeDefaults    = "posting-defaults"
@@ -129,6 +136,9 @@ const (
 	typeFeaturedTag = "featured-tag"
 	typeFollowing   = "following"
 	typeFollower    = "follower"
+	typeRequest     = "follow-request"
+	typeApplicant   = "received-follow-request"
+	typeAsked       = "received-friend-request"
 	typeFriend      = "friend" // or an account that was sent a friend request
 	typeBlock       = "block"
 	typeMute        = "mute"
@@ -220,6 +230,8 @@ type (
 	endLine struct {
 		Type  string `json:"type"`
 		Lines int    `json:"lines"` // before this one
+		// Omitted names the kinds of data that the account had and the file lacks. It is nil in the files of earlier releases.
+		Omitted []string `json:"omitted"`
 	}
 )
 
@@ -240,7 +252,7 @@ func (s *Service) own(ctx context.Context, who social.Identity, ref string) (soc
 	if who.Anonymous() {
 		return social.User{}, social.Errorf(social.Unauthenticated, "log in to export or import your account")
 	}
-	u, err := s.users.Get(ctx, ref)
+	u, err := s.Users.Get(ctx, ref)
 	if err == nil && u.ID != who.User {
 		return u, social.Errorf(social.Forbidden, "you can export and import only your own account")
 	}

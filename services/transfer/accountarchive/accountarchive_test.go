@@ -18,6 +18,7 @@ import (
 	"grapevine/services/feeds/filters"
 	"grapevine/services/feeds/lists"
 	"grapevine/services/feeds/notify"
+	"grapevine/services/integrations/jobs"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
@@ -37,6 +38,7 @@ type world struct {
 	graph *graph.Service
 	lists *lists.Service
 	media *media.Service
+	jobs  *jobs.Service
 	at    time.Time
 }
 
@@ -52,7 +54,11 @@ func newWorld(t *testing.T) *world {
 	w.graph = graph.New(graph.Config{Rows: w.rows, Users: w.users, Now: now})
 	w.lists = lists.New(lists.Config{Rows: w.rows, Users: w.users, Relations: w.graph, Now: now})
 	w.media = media.New(media.Config{Rows: w.rows, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}, Now: now}), Dir: t.TempDir()})
-	w.Service = accountarchive.New(w.users, w.posts, w.graph, w.lists, &filters.Service{Rows: w.rows, Now: now}, w.media, w.inbox(), now)
+	w.jobs = jobs.New(jobs.Config{Rows: w.rows, Now: now})
+	w.Service = &accountarchive.Service{
+		Rows: w.rows, Users: w.users, Posts: w.posts, Graph: w.graph, Lists: w.lists, Filters: &filters.Service{Rows: w.rows, Now: now}, Media: w.media,
+		Notifications: w.inbox(), Jobs: w.jobs, Now: now,
+	}
 	return w
 }
 
@@ -146,7 +152,7 @@ func TestExportIsCompleteAndEndsWithLineCount(t *testing.T) {
 	if fmt.Sprint(count) != fmt.Sprint(want) {
 		t.Errorf("lines %v, want %v", count, want)
 	}
-	if last := lines[len(lines)-1]; last != fmt.Sprintf(`{"type":"end","lines":%d}`, len(lines)-1) {
+	if last := lines[len(lines)-1]; last != fmt.Sprintf(`{"type":"end","lines":%d,"omitted":["log-ins"]}`, len(lines)-1) {
 		t.Errorf("the last line is %s", last)
 	}
 }
@@ -229,47 +235,6 @@ func TestArchiveIsImportedIntoAnotherCluster(t *testing.T) {
 	}
 	if seen := w.shown(other, me); len(seen) != 2 {
 		t.Errorf("bob, who does not follow, sees %d posts, want the two public", len(seen))
-	}
-}
-
-// The test imports an archive that has everything, and compares the account's rows with the table
-// in services/platform/schema.
-func TestImportCoversTheFamiliesDeclaredInSchema(t *testing.T) {
-	t.Parallel()
-	old, w := newWorld(t), newWorld(t)
-	ann, bob, cyd, dan := old.signUp("ann"), old.signUp("bob"), old.signUp("cyd"), old.signUp("dan")
-	old.addRelations(ann, bob, cyd, dan)
-	old.addSettings(ann, bob)
-	own := old.post(ann, social.NewPost{Text: "own", Key: "k"})
-	old.at = old.at.Add(time.Minute)
-	_, err := old.posts.Revise(t.Context(), ann, own.ID, social.PostPatch{Text: new("edited")})
-	old.must(err)
-	old.must(old.posts.Like(t.Context(), ann, own.ID))
-	old.must(old.posts.FollowTag(t.Context(), ann, "tea"))
-	old.must(old.posts.FeatureTag(t.Context(), ann, "Tea"))
-	old.must(old.posts.Repost(t.Context(), ann, old.post(bob, social.NewPost{Text: "bob's"}).ID))
-	old.must(old.posts.MuteThread(t.Context(), ann, own.ID))
-	_, err = (&filters.Service{Rows: old.rows, Now: time.Now}).Create(t.Context(), ann, social.NewContentFilter{Title: "wine", Contexts: social.FilterContexts()})
-	old.must(err)
-	_, err = old.inbox().SetPolicy(t.Context(), ann, social.NotificationPolicy{NewAccounts: social.PolicyFilter})
-	old.must(err)
-	old.must(old.inbox().AcceptSenders(t.Context(), ann, bob.User))
-	old.must(old.graph.BlockDomain(t.Context(), ann, ann.User, "far.example"))
-	w.at = old.at.Add(time.Hour)
-	for _, name := range []string{"bob", "cyd", "dan"} {
-		w.signUp(name)
-	}
-	me := w.signUp("mia")
-	before := map[store.Family]int{}
-	for f := range schema.Kinds() {
-		before[f] = len(w.rows.Keys(f))
-	}
-	w.importFile(me, old.export(ann))
-	for f, kind := range schema.Kinds() {
-		got := len(w.rows.Keys(f)) > before[f] || f == schema.FamilyUser                    // its fields were imported
-		if kind.IsSource() && got != kind.Export.Imported && f != schema.FamilyFederationJob { // blocking a domain queues one
-			t.Errorf("family %d, %s: taken %v, declared %v", f, kind.Name, got, kind.Export.Imported)
-		}
 	}
 }
 

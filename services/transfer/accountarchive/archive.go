@@ -133,9 +133,9 @@ func (im *importer) archivedFile(ctx context.Context, u *unpacked, path string, 
 		return m, damaged(path, err)
 	}
 	defer file.Close()
-	m, err = im.media.Upload(ctx, im.who, archivedContent{file, path}, cut(a.Name, social.MaxDescription))
+	m, err = im.Media.Upload(ctx, im.who, archivedContent{file, path}, cut(a.Name, social.MaxDescription))
 	if err == nil && len(a.Focus) == 2 && (social.Focus{X: a.Focus[0], Y: a.Focus[1]}).Check() == nil {
-		m, err = im.media.Update(ctx, im.who, m.ID, social.MediaChange{Focus: &social.Focus{X: a.Focus[0], Y: a.Focus[1]}})
+		m, err = im.Media.Update(ctx, im.who, m.ID, social.MediaChange{Focus: &social.Focus{X: a.Focus[0], Y: a.Focus[1]}})
 	}
 	switch kind := social.KindOf(err); {
 	case err == nil:
@@ -170,7 +170,7 @@ func (im *importer) archivedPosts(ctx context.Context, u *unpacked, o outbox, so
 		if err != nil {
 			return err
 		}
-		if exists, err := im.posts.HasImported(ctx, im.who, o.ids[n.ID]); err != nil {
+		if exists, err := im.Posts.HasImported(ctx, im.who, o.ids[n.ID]); err != nil {
 			return err
 		} else if exists { // so that a repeated import uploads nothing
 			im.skip(typePost, social.SkipExists, "", n.number)

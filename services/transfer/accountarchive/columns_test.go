@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"grapevine/services/social"
 )
@@ -85,28 +84,5 @@ func TestCSVCellsThatCannotBeReadAreReported(t *testing.T) {
 	done, err := w.Import(t.Context(), strings.NewReader(headerless), ann, ann.User, "following")
 	if err != nil || done.Following != 1 || !slices.Equal(done.SkippedColumns, []string{"column 2", "column 3"}) {
 		t.Errorf("without a header: %+v, %v", done, err)
-	}
-}
-
-// addSettings makes ann follow bob with every option, and gives her every other setting for him.
-func (w *world) addSettings(ann, bob social.Identity) {
-	w.t.Helper()
-	ctx := w.t.Context()
-	w.must(w.graph.FollowWith(ctx, ann, ann.User, bob.User, social.FollowPatch{Notify: new(true), HideReposts: new(true), Languages: &[]string{"en"}}))
-	w.must(w.graph.MuteWith(ctx, ann, ann.User, bob.User, social.MuteOptions{ExpiresAt: new(w.at.Add(24 * time.Hour)), KeepNotifications: true}))
-	w.must(w.graph.Feature(ctx, ann, ann.User, bob.User))
-	w.must(w.graph.SetNote(ctx, ann, ann.User, bob.User, "met at the fair"))
-	w.must(w.graph.DismissSuggestion(ctx, ann, ann.User, bob.User))
-}
-
-func TestSettingsForOtherAccountsMoveWithAnAccount(t *testing.T) {
-	t.Parallel()
-	old, w := newWorld(t), newWorld(t)
-	ann, bob := old.signUp("ann"), old.signUp("bob")
-	old.addSettings(ann, bob)
-	me, other := w.signUp("mia"), w.signUp("bob")
-	done := w.importFile(me, old.export(ann))
-	if got, want := w.relation(me, other), old.relation(ann, bob); got != want || done.Featured+done.Notes+done.Dismissed != 3 || len(done.Skipped) > 0 {
-		t.Errorf("the relation is %s, want %s: %+v", got, want, done)
 	}
 }

@@ -12,7 +12,8 @@ import (
 // writer writes lines and counts them.
 type writer struct {
 	*bufio.Writer
-	lines int
+	lines   int
+	omitted []string // for the last line
 }
 
 func (w *writer) line(v any) error {
@@ -32,12 +33,12 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 	if err != nil {
 		return err
 	}
-	words, err := s.users.MutedWords(ctx, who, u.ID)
+	words, err := s.Users.MutedWords(ctx, who, u.ID)
 	if err != nil {
 		return err
 	}
-	out := &writer{Writer: bufio.NewWriterSize(w, 32<<10)}
-	if err := out.line(header{typeHeader, version, s.now().UTC(), personOf(u)}); err != nil {
+	out := &writer{Writer: bufio.NewWriterSize(w, 32<<10), omitted: []string{}}
+	if err := out.line(header{typeHeader, version, s.Now().UTC(), personOf(u)}); err != nil {
 		return err
 	}
 	for _, url := range []string{u.Avatar, u.Header} {
@@ -50,39 +51,15 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 	if err := out.line(profileLine{typeProfile, u, words}); err != nil {
 		return err
 	}
-	if err := s.exportPosts(ctx, out, who); err != nil {
-		return err
-	}
-	for _, mark := range marks {
-		if err := s.exportMarks(ctx, out, mark, who); err != nil {
+	for _, export := range []func(context.Context, *writer, social.Identity) error{
+		s.exportEmail, s.exportPosts, s.exportScheduled, s.exportMarks, s.exportVotes, s.exportPreferences, s.exportFeaturedTags,
+		s.exportRelations, s.exportDomains, s.exportLists, s.exportFilters, s.exportNotifications, s.findOmitted, s.findSuspended,
+	} {
+		if err := export(ctx, out, who); err != nil {
 			return err
 		}
 	}
-	if err := s.exportVotes(ctx, out, who); err != nil {
-		return err
-	}
-	if err := s.exportPreferences(ctx, out, who); err != nil {
-		return err
-	}
-	if err := s.exportFeaturedTags(ctx, out, who); err != nil {
-		return err
-	}
-	if err := s.exportRelations(ctx, out, who); err != nil {
-		return err
-	}
-	if err := s.exportDomains(ctx, out, who); err != nil {
-		return err
-	}
-	if err := s.exportLists(ctx, out, who); err != nil {
-		return err
-	}
-	if err := s.exportFilters(ctx, out, who); err != nil {
-		return err
-	}
-	if err := s.exportPolicy(ctx, out, who); err != nil {
-		return err
-	}
-	if err := out.line(endLine{typeEnd, out.lines}); err != nil {
+	if err := out.line(endLine{typeEnd, out.lines, out.omitted}); err != nil {
 		return err
 	}
 	return out.Flush()
@@ -90,7 +67,7 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 
 func (s *Service) exportPosts(ctx context.Context, out *writer, who social.Identity) error {
 	for after := ""; ; {
-		posts, last, err := s.posts.Archive(ctx, who.User, after, batch)
+		posts, last, err := s.Posts.Archive(ctx, who.User, after, batch)
 		if err != nil {
 			return err
 		}
@@ -103,7 +80,10 @@ func (s *Service) exportPosts(ctx context.Context, out *writer, who social.Ident
 			if err := out.line(postLine{typePost, p}); err != nil {
 				return err
 			}
-			if err := s.exportEdits(ctx, out, who, p); err != nil {
+			if p.EditedAt == nil {
+				continue
+			}
+			if err := s.Posts.ArchiveEdits(ctx, p, func(e social.ArchivedEdit) error { return out.line(editLine{typeEdit, e}) }); err != nil {
 				return err
 			}
 		}
@@ -113,41 +93,22 @@ func (s *Service) exportPosts(ctx context.Context, out *writer, who social.Ident
 	}
 }
 
-// exportEdits writes the texts of a post except the first, which is in the post's line.
-func (s *Service) exportEdits(ctx context.Context, out *writer, who social.Identity, p social.ArchivedPost) error {
-	for pageReq := (social.PageRequest{Limit: batch}); p.EditedAt != nil; {
-		page, err := s.posts.History(ctx, who, p.ID, pageReq)
-		if social.KindOf(err) == social.NotFound {
-			return nil // deleted meanwhile
-		}
+func (s *Service) exportMarks(ctx context.Context, out *writer, who social.Identity) error {
+	for _, mark := range marks {
+		err := exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (page social.Page[string], err error) {
+			page.Items, page.Next, err = s.Posts.ArchiveMarks(ctx, mark, who.User, pageReq.Cursor, pageReq.Limit)
+			return page, err
+		}, func(post string) any { return markLine{mark, post} })
 		if err != nil {
 			return err
-		}
-		if page.Next == "" && len(page.Items) > 0 {
-			page.Items = page.Items[:len(page.Items)-1]
-		}
-		for _, v := range page.Items {
-			if err := out.line(editLine{typeEdit, social.ArchivedEdit{Post: p.ID, At: v.At, Text: v.Text}}); err != nil {
-				return err
-			}
-		}
-		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
-			return nil
 		}
 	}
 	return nil
 }
 
-func (s *Service) exportMarks(ctx context.Context, out *writer, mark social.MarkKind, who social.Identity) error {
-	return exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (page social.Page[string], err error) {
-		page.Items, page.Next, err = s.posts.ArchiveMarks(ctx, mark, who.User, pageReq.Cursor, pageReq.Limit)
-		return page, err
-	}, func(post string) any { return markLine{mark, post} })
-}
-
 func (s *Service) exportVotes(ctx context.Context, out *writer, who social.Identity) error {
 	return exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (page social.Page[social.ArchivedVote], err error) {
-		page.Items, page.Next, err = s.posts.ArchiveVotes(ctx, who.User, pageReq.Cursor, pageReq.Limit)
+		page.Items, page.Next, err = s.Posts.ArchiveVotes(ctx, who.User, pageReq.Cursor, pageReq.Limit)
 		return page, err
 	}, func(v social.ArchivedVote) any { return voteLine{typeVote, v} })
 }
@@ -164,9 +125,13 @@ func (s *Service) exportRelations(ctx context.Context, out *writer, who social.I
 		kind string
 		list list
 	}{
-		{typeFollowing, private(s.graph.Following)}, {typeFollower, private(s.graph.Followers)},
-		{typeFriend, private(s.graph.Agreed)}, {typeBlock, private(s.graph.Blocks)}, {typeMute, private(s.graph.Mutes)},
-		{typeFeatured, private(s.graph.Featured)}, {typeNote, private(s.graph.Noted)}, {typeDismissed, private(s.graph.DismissedSuggestions)},
+		{typeFollowing, private(s.Graph.Following)}, {typeFollower, private(s.Graph.Followers)},
+		{typeRequest, private(s.Graph.SentFollowRequests)}, {typeApplicant, private(s.Graph.FollowRequests)},
+		{typeAsked, func(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], error) {
+			return s.Graph.Requests(ctx, who, who.User, social.Incoming, pageReq)
+		}},
+		{typeFriend, private(s.Graph.Agreed)}, {typeBlock, private(s.Graph.Blocks)}, {typeMute, private(s.Graph.Mutes)},
+		{typeFeatured, private(s.Graph.Featured)}, {typeNote, private(s.Graph.Noted)}, {typeDismissed, private(s.Graph.DismissedSuggestions)},
 	} {
 		err := exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (social.Page[personLine], error) {
 			page, err := relation.list(ctx, pageReq)
@@ -189,13 +154,13 @@ func (s *Service) personLines(ctx context.Context, who social.Identity, kind str
 	for i, u := range users {
 		lines[i], ids[i] = personLine{Type: kind, person: personOf(u)}, u.ID
 	}
-	if kind != typeFollowing && kind != typeMute && kind != typeNote {
+	if kind != typeFollowing && kind != typeRequest && kind != typeMute && kind != typeNote {
 		return lines, nil
 	}
-	relations, err := s.graph.RelationsTo(ctx, who, ids)
+	relations, err := s.Graph.RelationsTo(ctx, who, ids)
 	for i, r := range relations {
 		switch kind {
-		case typeFollowing:
+		case typeFollowing, typeRequest:
 			lines[i].FollowPatch = social.FollowPatch{Notify: enableOnly(r.Notify), HideReposts: enableOnly(r.HideReposts), Languages: r.Languages}
 		case typeMute:
 			lines[i].MuteOptions = r.Mute
@@ -217,7 +182,7 @@ func (s *Service) exportLists(ctx context.Context, out *writer, who social.Ident
 			return err
 		}
 		members := func(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], error) {
-			return s.lists.Members(ctx, who, l.ID, pageReq)
+			return s.Lists.Members(ctx, who, l.ID, pageReq)
 		}
 		err := exportPages(ctx, out, members, func(u social.User) any { return memberLine{typeMember, l.ID, personOf(u)} })
 		if err != nil && social.KindOf(err) != social.NotFound { // deleted meanwhile
@@ -229,7 +194,7 @@ func (s *Service) exportLists(ctx context.Context, out *writer, who social.Ident
 
 func (s *Service) ownLists(ctx context.Context, who social.Identity) (lists []social.List, err error) {
 	for pageReq := (social.PageRequest{Limit: batch}); ; {
-		page, err := s.lists.List(ctx, who, pageReq)
+		page, err := s.Lists.List(ctx, who, pageReq)
 		if err != nil {
 			return nil, err
 		}

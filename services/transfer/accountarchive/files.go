@@ -35,7 +35,7 @@ func (s *Service) exportFile(ctx context.Context, out *writer, m social.Media) e
 		}
 	}
 	piece := make([]byte, 0, filePiece)
-	err := s.media.Copy(ctx, m.ID, writerFunc(func(b []byte) (int, error) {
+	err := s.Media.Copy(ctx, m.ID, writerFunc(func(b []byte) (int, error) {
 		for rest := b; len(rest) > 0; {
 			if len(piece) == filePiece {
 				if err := out.line(fileLine{typeFile, m.ID, m.Description, piece, true, m.Focus, thumbnail}); err != nil {
@@ -94,10 +94,10 @@ func (im *importer) file(ctx context.Context, b []byte) error {
 		change := social.MediaChange{Focus: l.Focus, Thumbnail: im.files[l.Thumbnail].ID}
 		go func() {
 			var err error
-			t.made, err = im.media.Upload(ctx, im.who, from, l.Description)
+			t.made, err = im.Media.Upload(ctx, im.who, from, l.Description)
 			from.CloseWithError(io.ErrClosedPipe) // unblock the writer of the remaining data
 			if err == nil && change != (social.MediaChange{}) {
-				t.made, err = im.media.Update(ctx, im.who, t.made.ID, change)
+				t.made, err = im.Media.Update(ctx, im.who, t.made.ID, change)
 			}
 			t.done <- err
 		}()
@@ -135,8 +135,10 @@ func (im *importer) endFile(failed error) error {
 // importedMedia returns the local copies of a post's media.
 func (im *importer) importedMedia(all []social.Media) (here []social.Media) {
 	for _, m := range all {
-		if m := im.files[m.ID]; m.ID != "" {
+		if m, isRead := im.files[m.ID]; m.ID != "" {
 			here = append(here, m)
+		} else if !isRead { // otherwise it is reported as a file
+			im.skip("media", social.SkipMalformed, "the archive lacks a file of the post", im.line)
 		}
 	}
 	return here
@@ -149,9 +151,9 @@ func (im *importer) pictures(ctx context.Context, archived social.User) error {
 		if m.ID == "" {
 			continue
 		}
-		now, err := im.users.Get(ctx, im.who.User)
+		now, err := im.Users.Get(ctx, im.who.User)
 		if err == nil {
-			err = im.media.SetPictureFrom(ctx, im.who, now, place, m.ID)
+			err = im.Media.SetPictureFrom(ctx, im.who, now, place, m.ID)
 		}
 		if err != nil {
 			return err

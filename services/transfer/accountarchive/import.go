@@ -39,11 +39,15 @@ func (s *Service) ImportWith(ctx context.Context, r io.Reader, who social.Identi
 	if err := s.Check(ctx, who, ref, kind); err != nil {
 		return social.Imported{}, nil, err
 	}
+	who, err := s.withGeneration(ctx, who)
+	if err != nil {
+		return social.Imported{}, nil, err
+	}
 	im := &importer{Service: s, who: who, progress: progress, skips: map[[2]string]int{}, files: map[string]social.Media{}}
 	defer func() { _ = im.endFile(errCutOff) }() // in case the import failed or the file is truncated
 	im.done.Skipped = []social.Skip{}
 	im.relations = im.newRelations()
-	err := im.read(ctx, bufio.NewReader(r), kind)
+	err = im.read(ctx, bufio.NewReader(r), kind)
 	if err == nil {
 		err = im.flush(ctx)
 	}
@@ -102,16 +106,19 @@ const maxDetail = 4 << 10
 // importer is the state of an import. It collects items of one kind and imports them in batches.
 type importer struct {
 	*Service
-	who   social.Identity
-	line  int  // the current one
-	begun bool // the first line was read
-	done  social.Imported
-	skips map[[2]string]int // type and reason → index in done.Skipped
+	who      social.Identity
+	line     int    // the current one
+	lines    int    // of an export so far, without blank ones
+	exporter string // the id of the exported account
+	done     social.Imported
+	skips    map[[2]string]int // type and reason → index in done.Skipped
 
 	progress func(done, total int)
 	lookups  int       // of accounts and posts on other servers
 	table    *table    // nil unless the file is CSV
 	failures []failure // of table
+
+	hadNoMutedWords bool // before the import added some
 
 	currentFile *fileImport             // nil if no file is being imported
 	files       map[string]social.Media // by id in the export; a rejected file has no local id
@@ -123,6 +130,7 @@ type importer struct {
 	pendingMembers   pending[member]
 	pendingBookmarks pending[postURL]
 	titled           map[string]string // ids of lists by title, for a list of accounts; nil until needed
+	alreadyScheduled map[string]bool   // by fingerprint; nil until needed
 }
 
 // pending is a batch of items, with their line numbers.
@@ -193,13 +201,14 @@ func (im *importer) importLine(ctx context.Context, b []byte) error {
 	if len(bytes.TrimSpace(b)) == 0 {
 		return nil
 	}
-	var l struct {
-		Type    string `json:"type"`
-		Version int    `json:"version"`
-	}
-	err := json.Unmarshal(b, &l)
-	if !im.begun {
-		if im.begun = true; err != nil || l.Type != typeHeader || l.Version != version {
+	if im.lines++; im.lines == 1 {
+		var h struct {
+			Type    string
+			Version int
+			User    person
+		}
+		_ = json.Unmarshal(b, &h) // only the type and the version must be right
+		if im.exporter = h.User.ID; h.Type != typeHeader || h.Version != version {
 			return errNoFile
 		}
 		return nil
@@ -208,7 +217,8 @@ func (im *importer) importLine(ctx context.Context, b []byte) error {
 		im.skip(typeUnknown, social.SkipMalformed, "not UTF-8: save the file in UTF-8", im.line)
 		return nil
 	}
-	if err != nil {
+	var l struct{ Type string }
+	if json.Unmarshal(b, &l) != nil {
 		im.skip(typeUnknown, social.SkipMalformed, "not a JSON object", im.line)
 		return nil
 	}
@@ -217,14 +227,31 @@ func (im *importer) importLine(ctx context.Context, b []byte) error {
 			return err
 		}
 	}
-	switch l.Type {
+	if l.Type == typeVote || l.Type == typeScheduled { // they may refer to a pending post
+		if err := im.flushPosts(ctx); err != nil {
+			return err
+		}
+	}
+	return im.importTyped(ctx, l.Type, b)
+}
+
+// importTyped handles a line after the first.
+func (im *importer) importTyped(ctx context.Context, kind string, b []byte) error {
+	switch kind {
 	case typeFile:
 		return im.file(ctx, b)
 	case typeProfile:
-		return im.profile(ctx, b)
+		return importOne(ctx, im, kind, b, im.setProfile)
+	case typeEmail:
+		return importOne(ctx, im, kind, b, im.email)
+	case typeScheduled:
+		return importOne(ctx, im, kind, b, im.scheduled)
+	case typePreferences:
+		return importOne(ctx, im, kind, b, im.preferences)
 	case typePost:
 		if queueLine(im, &im.pendingPosts, typePost, b, func(l postLine) social.ArchivedPost {
 			l.Text, l.OriginalText, l.Media = text.Lines(l.Text), text.Lines(l.OriginalText), im.importedMedia(l.Media)
+			im.omitIf(len(l.Mentions) > 0, "mentions in posts")
 			return l.ArchivedPost
 		}) {
 			return im.flushPosts(ctx)
@@ -237,65 +264,74 @@ func (im *importer) importLine(ctx context.Context, b []byte) error {
 			return im.flushEdits(ctx)
 		}
 	case string(social.MarkLike), string(social.MarkBookmark), string(social.MarkPin), string(social.MarkThread):
-		if queueLine(im, &im.pendingMarks[slices.Index(marks[:], social.MarkKind(l.Type))], l.Type, b, func(l markLine) string { return l.Post }) {
+		if queueLine(im, &im.pendingMarks[slices.Index(marks[:], social.MarkKind(kind))], kind, b, func(l markLine) string { return l.Post }) {
 			return im.flushMarks(ctx)
 		}
 	case typeDomain:
-		return im.domain(ctx, b)
+		return importOne(ctx, im, kind, b, func(ctx context.Context, l domainLine) error { return im.blockDomain(ctx, l.Domain) })
 	case typeVote:
-		return im.vote(ctx, b)
+		return importOne(ctx, im, kind, b, im.vote)
 	case typeDefaults:
-		return im.postingDefaults(ctx, b)
+		return importOne(ctx, im, kind, b, im.postingDefaults)
 	case typeTag:
-		return im.followedTag(ctx, b)
+		return importOne(ctx, im, kind, b, im.followedTag)
 	case typeFeaturedTag:
-		return im.featuredTag(ctx, b)
-	case typeFollowing, typeFriend, typeBlock, typeMute, typeFeatured, typeNote, typeDismissed:
-		return im.relate(ctx, l.Type, b)
+		return importOne(ctx, im, kind, b, im.featuredTag)
+	case typeFollowing, typeRequest, typeFriend, typeBlock, typeMute, typeFeatured, typeNote, typeDismissed:
+		return im.relate(ctx, kind, b)
 	case typeList:
-		return im.list(ctx, b)
+		return importOne(ctx, im, kind, b, im.list)
 	case typeFilter:
-		return im.filter(ctx, b)
+		return importOne(ctx, im, kind, b, im.filter)
 	case typePolicy:
-		return im.policy(ctx, b)
+		return importOne(ctx, im, kind, b, im.policy)
 	case typeSender:
-		return im.acceptedSender(ctx, b)
+		return importOne(ctx, im, kind, b, im.acceptedSender)
 	case typeMember:
 		if queueLine(im, &im.pendingMembers, typeMember, b, func(l memberLine) member { return member{l.List, l.person} }) {
 			return im.flushMembers(ctx)
 		}
-	case typeFollower:
-		im.skip(typeFollower, social.SkipNotImportable, "", im.line)
+	case typeFollower, typeApplicant, typeAsked:
+		im.skip(kind, social.SkipNotImportable, "", im.line)
 	case typeEnd:
-		im.done.Complete = true
+		return importOne(ctx, im, kind, b, im.end)
 	default:
-		im.skip(typeUnknown, social.SkipUnknown, fmt.Sprintf("%.40q", l.Type), im.line)
+		im.skip(typeUnknown, social.SkipUnknown, fmt.Sprintf("%.40q", kind), im.line)
 	}
 	return nil
+}
+
+// importOne decodes a line and applies it. A malformed or rejected line is skipped.
+func importOne[L any](ctx context.Context, im *importer, kind string, b []byte, apply func(context.Context, L) error) error {
+	var l L
+	if json.Unmarshal(b, &l) != nil {
+		im.skip(kind, social.SkipMalformed, "", im.line)
+		return nil
+	}
+	err := apply(ctx, l)
+	reason, failed := skipReason(err, social.SkipInvalid)
+	if reason != "" {
+		im.skip(kind, reason, err.Error(), im.line)
+	}
+	return failed
 }
 
 // typeUnknown stands for the type of a line that has none, or one from a later release.
 const typeUnknown = "unknown"
 
-func (im *importer) profile(ctx context.Context, b []byte) error {
-	var l profileLine
-	if err := json.Unmarshal(b, &l); err != nil {
-		im.skip(typeProfile, social.SkipMalformed, "", im.line)
-		return nil
-	}
-	return im.setProfile(ctx, l)
-}
-
 func (im *importer) setProfile(ctx context.Context, l profileLine) error {
+	im.omitIf(l.Aliases != nil, "aliases")
+	im.omitIf(l.MovedTo != "", "move to another account")
+	im.omitIf(l.Role.Rank() > 0, "role in the community")
 	if l.DisplayName == l.Username {
 		l.DisplayName = "" // it follows the username
 	}
-	_, err := im.users.Update(ctx, im.who, im.who.User, social.UserPatch{
+	_, err := im.Users.Update(ctx, im.who, im.who.User, social.UserPatch{
 		Locked: enableOnly(l.Locked), Unsearchable: enableOnly(l.Unsearchable),
 		Undiscoverable: enableOnly(l.Undiscoverable), Unindexed: enableOnly(l.Unindexed), PrivateFollows: enableOnly(l.PrivateFollows), Bot: enableOnly(l.Bot),
 	})
 	if err == nil { // apart from the above, so that a bio that is refused does not leave the account open
-		_, err = im.users.Update(ctx, im.who, im.who.User, social.UserPatch{
+		_, err = im.Users.Update(ctx, im.who, im.who.User, social.UserPatch{
 			DisplayName: &l.DisplayName, Bio: &l.Bio, Avatar: externalURL(l.Avatar), Header: externalURL(l.Header), Fields: cmp.Or(l.Fields, &[]social.ProfileField{}),
 		})
 	}
@@ -314,12 +350,13 @@ func (im *importer) setProfile(ctx context.Context, l profileLine) error {
 
 // muteWords adds to the words that the account mutes.
 func (im *importer) muteWords(ctx context.Context, more []string) error {
-	words, err := im.users.MutedWords(ctx, im.who, im.who.User)
+	words, err := im.Users.MutedWords(ctx, im.who, im.who.User)
 	if err != nil {
 		return err
 	}
+	im.hadNoMutedWords = len(words) == 0
 	more = slices.DeleteFunc(more, func(w string) bool { return slices.Contains(words, w) })
-	return im.users.MuteWords(ctx, im.who, im.who.User, append(words, more...))
+	return im.Users.MuteWords(ctx, im.who, im.who.User, append(words, more...))
 }
 
 // enableOnly returns a patch value for a protection that the exported account had. An import never
@@ -358,7 +395,7 @@ func (im *importer) flush(ctx context.Context) error {
 }
 
 func (im *importer) flushPosts(ctx context.Context) error {
-	results, err := im.posts.Import(ctx, im.who, im.pendingPosts.items)
+	results, err := im.Posts.Import(ctx, im.who, im.pendingPosts.items)
 	skipped := make([]string, len(results))
 	for i, r := range results {
 		skipped[i] = r.Skipped
@@ -370,17 +407,8 @@ func (im *importer) flushPosts(ctx context.Context) error {
 	return err
 }
 
-// vote imports a vote after the pending posts, one of which may contain its poll.
-func (im *importer) vote(ctx context.Context, b []byte) error {
-	var l voteLine
-	if err := json.Unmarshal(b, &l); err != nil {
-		im.skip(typeVote, social.SkipMalformed, "", im.line)
-		return nil
-	}
-	if err := im.flushPosts(ctx); err != nil {
-		return err
-	}
-	err := im.posts.ImportVote(ctx, im.who, l.ArchivedVote)
+func (im *importer) vote(ctx context.Context, l voteLine) error {
+	err := im.Posts.ImportVote(ctx, im.who, l.ArchivedVote)
 	reason, failed := skipReason(err, social.SkipNoSuchPost)
 	if reason != "" {
 		im.skip(typeVote, reason, err.Error(), im.line)
@@ -395,7 +423,7 @@ func (im *importer) flushEdits(ctx context.Context) error {
 	if err := im.flushPosts(ctx); err != nil {
 		return err
 	}
-	skipped, err := im.posts.ImportEdits(ctx, im.who, im.pendingEdits.items)
+	skipped, err := im.Posts.ImportEdits(ctx, im.who, im.pendingEdits.items)
 	finishBatch(im, &im.pendingEdits, typeEdit, skipped, &im.done.Edits)
 	return err
 }

@@ -2,7 +2,6 @@ package accountarchive
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 
 	"grapevine/services/social"
@@ -25,24 +24,39 @@ func (im *importer) newRelations() []*relation {
 	plain := func(do func(ctx context.Context, who social.Identity, ref, other string) error) action {
 		return func(ctx context.Context, other string, _ personLine) error { return do(ctx, who, me, other) }
 	}
+	follow := func(ctx context.Context, other string, l personLine) error {
+		return im.Graph.FollowWith(ctx, who, me, other, l.FollowPatch)
+	}
 	return []*relation{
-		{kind: typeFollowing, taken: &im.done.Following, act: func(ctx context.Context, other string, l personLine) error {
-			return im.graph.FollowWith(ctx, who, me, other, l.FollowPatch)
-		}},
+		{kind: typeFollowing, taken: &im.done.Following, act: follow},
+		{kind: typeRequest, taken: &im.done.Requests, act: follow},
 		{kind: typeFriend, taken: &im.done.Friends, act: func(ctx context.Context, other string, _ personLine) error {
-			_, err := im.graph.Befriend(ctx, who, me, other)
+			_, err := im.Graph.Befriend(ctx, who, me, other)
 			return err
 		}},
-		{kind: typeBlock, taken: &im.done.Blocks, act: plain(im.graph.Block)},
-		{kind: typeMute, taken: &im.done.Mutes, act: func(ctx context.Context, other string, l personLine) error {
-			return im.graph.MuteWith(ctx, who, me, other, l.MuteOptions)
-		}},
-		{kind: typeFeatured, taken: &im.done.Featured, act: plain(im.graph.Feature)},
+		{kind: typeBlock, taken: &im.done.Blocks, act: plain(im.Graph.Block)},
+		{kind: typeMute, taken: &im.done.Mutes, act: im.mute},
+		{kind: typeFeatured, taken: &im.done.Featured, act: plain(im.Graph.Feature)},
 		{kind: typeNote, taken: &im.done.Notes, act: func(ctx context.Context, other string, l personLine) error {
-			return im.graph.SetNote(ctx, who, me, other, l.Note)
+			return im.Graph.SetNote(ctx, who, me, other, l.Note)
 		}},
-		{kind: typeDismissed, taken: &im.done.Dismissed, act: plain(im.graph.DismissSuggestion)},
+		{kind: typeDismissed, taken: &im.done.Dismissed, act: plain(im.Graph.DismissSuggestion)},
 	}
+}
+
+// mute mutes an account. An export neither shortens a mute that exists, nor lets its notifications through.
+func (im *importer) mute(ctx context.Context, other string, l personLine) error {
+	now, err := im.Graph.RelationsTo(ctx, im.who, []string{other})
+	if err != nil {
+		return err
+	}
+	if is := now[0].Mute; now[0].Muting && im.table == nil {
+		l.KeepNotifications = l.KeepNotifications && is.KeepNotifications
+		if is.ExpiresAt == nil || l.ExpiresAt != nil && is.ExpiresAt.After(*l.ExpiresAt) {
+			l.ExpiresAt = is.ExpiresAt
+		}
+	}
+	return im.Graph.MuteWith(ctx, im.who, im.who.User, other, l.MuteOptions)
 }
 
 func (im *importer) relationOf(kind string) *relation {
@@ -109,7 +123,7 @@ func (im *importer) flushMarks(ctx context.Context) (err error) {
 	for n, taken := range [len(marks)]*int{&im.done.Likes, &im.done.Bookmarks, &im.done.Pins, &im.done.Threads} {
 		reasons := make([]string, len(im.pendingMarks[n].items))
 		for i, id := range im.pendingMarks[n].items {
-			if reasons[i], err = skipReason(im.posts.ImportMark(ctx, marks[n], im.who, id), social.SkipNoSuchPost); err != nil {
+			if reasons[i], err = skipReason(im.Posts.ImportMark(ctx, marks[n], im.who, id), social.SkipNoSuchPost); err != nil {
 				return err
 			}
 		}
@@ -119,25 +133,14 @@ func (im *importer) flushMarks(ctx context.Context) (err error) {
 }
 
 // list imports a list immediately, since there are few and their members come next.
-func (im *importer) list(ctx context.Context, b []byte) error {
-	var l listLine
-	if err := json.Unmarshal(b, &l); err != nil {
-		im.skip(typeList, social.SkipMalformed, "", im.line)
-		return nil
-	}
-	made, err := im.lists.Import(ctx, im.who, l.List)
-	reason, failed := skipReason(err, social.SkipNoSuchList)
-	switch {
-	case failed != nil:
-		return failed
-	case reason != "":
-		im.skip(typeList, reason, err.Error(), im.line)
-	case made:
+func (im *importer) list(ctx context.Context, l social.List) error {
+	made, err := im.Lists.Import(ctx, im.who, l)
+	if made {
 		im.done.Lists++
-	default:
+	} else if err == nil {
 		im.skip(typeList, social.SkipExists, "", im.line)
 	}
-	return nil
+	return err
 }
 
 // member is an account in a list of an archive.
@@ -170,11 +173,11 @@ func (im *importer) add(ctx context.Context, list, user string) (reason string, 
 	if user == "" {
 		return social.SkipNoSuchUser, nil
 	}
-	id, err := im.lists.Imported(ctx, im.who, list)
+	id, err := im.Lists.Imported(ctx, im.who, list)
 	if err != nil {
 		return skipReason(err, social.SkipNoSuchList)
 	}
-	return skipReason(im.lists.Add(ctx, im.who, id, user), social.SkipNoSuchUser)
+	return skipReason(im.Lists.Add(ctx, im.who, id, user), social.SkipNoSuchUser)
 }
 
 // localIDs returns the ids of people in this cluster, "" for an unknown one.
@@ -189,7 +192,7 @@ func (im *importer) localIDs(ctx context.Context, people []person) ([]string, er
 		}
 		names[i] = social.FoldName(p.Username)
 	}
-	users, err := im.users.GetMany(ctx, ids)
+	users, err := im.Users.GetMany(ctx, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +200,7 @@ func (im *importer) localIDs(ctx context.Context, people []person) ([]string, er
 	for _, u := range users {
 		known[u.ID] = true
 	}
-	byName, err := im.users.IDs(ctx, names)
+	byName, err := im.Users.IDs(ctx, names)
 	if err != nil {
 		return nil, err
 	}

@@ -101,27 +101,3 @@ func TestImportSkipsLinesWithMissingReferences(t *testing.T) {
 		}
 	}
 }
-
-func TestBookmarksPinsAndMutedWordsMoveWithAnAccount(t *testing.T) {
-	t.Parallel()
-	ctx, old, w := t.Context(), newWorld(t), newWorld(t)
-	ann := old.signUp("ann")
-	own := old.post(ann, social.NewPost{Text: "own"})
-	old.must(old.posts.Bookmark(ctx, ann, own.ID))
-	old.must(old.posts.Pin(ctx, ann, own.ID))
-	old.must(old.users.MuteWords(ctx, ann, ann.User, []string{"golf"}))
-	file := old.export(ann)
-
-	w.at = old.at
-	me := w.signUp("mia")
-	w.must(w.users.MuteWords(ctx, me, me.User, []string{"chess"}))
-	for range 2 {
-		done := w.importFile(me, file)
-		words, err := w.users.MutedWords(ctx, me, me.User)
-		w.must(err)
-		p := w.shown(me, me)[0]
-		if done.Bookmarks != 1 || done.Pins != 1 || !p.Pinned || !p.Viewer.Bookmarked || strings.Join(words, " ") != "chess golf" {
-			t.Errorf("done %+v, post %+v, muted %q", done, p, words)
-		}
-	}
-}

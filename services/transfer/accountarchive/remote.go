@@ -110,7 +110,7 @@ func (im *importer) flushBookmarks(ctx context.Context) (err error) {
 		if reasons[i] = social.SkipNoSuchPost; ids[url] == "" {
 			continue
 		}
-		if reasons[i], err = skipReason(im.posts.ImportMark(ctx, social.MarkBookmark, im.who, ids[url]), social.SkipNoSuchPost); err != nil {
+		if reasons[i], err = skipReason(im.Posts.ImportMark(ctx, social.MarkBookmark, im.who, ids[url]), social.SkipNoSuchPost); err != nil {
 			return err
 		}
 	}

@@ -262,7 +262,7 @@ func (im *importer) addTo(ctx context.Context, title string, p person) error {
 		}
 	}
 	if im.titled[title] == "" {
-		made, err := im.lists.Create(ctx, im.who, social.NewList{Title: title})
+		made, err := im.Lists.Create(ctx, im.who, social.NewList{Title: title})
 		if reason, failed := skipReason(err, social.SkipNoSuchList); failed != nil || reason != "" {
 			if failed == nil {
 				im.skip(typeList, reason, err.Error(), im.line)

@@ -23,19 +23,19 @@ func (s *Service) ExportTable(ctx context.Context, who social.Identity, ref, kin
 	switch kindOf[kind] {
 	case typeFollowing:
 		t.add("Account address", "Show boosts", "Notify on new posts", "Languages")
-		err = t.people(ctx, s.graph.Following, followCells)
+		err = t.people(ctx, s.Graph.Following, followCells)
 	case typeMute:
 		t.add("Account address", "Hide notifications")
-		err = t.people(ctx, s.graph.Mutes, func(r social.Relation) []string { return []string{strconv.FormatBool(!r.Mute.KeepNotifications)} })
+		err = t.people(ctx, s.Graph.Mutes, func(r social.Relation) []string { return []string{strconv.FormatBool(!r.Mute.KeepNotifications)} })
 	case typeBlock:
-		err = t.people(ctx, s.graph.Blocks, func(social.Relation) []string { return nil })
+		err = t.people(ctx, s.Graph.Blocks, func(social.Relation) []string { return nil })
 	case typeMember:
 		err = t.members(ctx)
 	case typeBookmark:
 		err = t.bookmarks(ctx)
 	default:
 		var domains []string
-		domains, err = s.graph.BlockedDomains(ctx, who, who.User)
+		domains, err = s.Graph.BlockedDomains(ctx, who, who.User)
 		for _, domain := range domains {
 			t.add(domain)
 		}
@@ -83,7 +83,7 @@ func (t *tableWriter) people(ctx context.Context, list userList, cells func(soci
 		for i, u := range users {
 			ids[i] = u.ID
 		}
-		relations, err := t.graph.RelationsTo(ctx, t.who, ids)
+		relations, err := t.Graph.RelationsTo(ctx, t.who, ids)
 		for i, r := range relations {
 			t.add(append([]string{t.address(users[i])}, cells(r)...)...)
 		}
@@ -94,7 +94,7 @@ func (t *tableWriter) people(ctx context.Context, list userList, cells func(soci
 func (t *tableWriter) members(ctx context.Context) error {
 	lists, err := t.ownLists(ctx, t.who)
 	for i := 0; err == nil && i < len(lists); i++ {
-		err = t.each(ctx, t.lists.Members, lists[i].ID, func(users []social.User) error {
+		err = t.each(ctx, t.Lists.Members, lists[i].ID, func(users []social.User) error {
 			for _, u := range users {
 				t.add(lists[i].Title, t.address(u))
 			}
@@ -106,7 +106,7 @@ func (t *tableWriter) members(ctx context.Context) error {
 
 func (t *tableWriter) bookmarks(ctx context.Context) error {
 	return eachPage(ctx, func(ctx context.Context, pageReq social.PageRequest) (social.Page[*social.Post], error) {
-		return t.posts.Bookmarks(ctx, t.who, pageReq)
+		return t.Posts.Bookmarks(ctx, t.who, pageReq)
 	}, func(page []*social.Post) error {
 		for _, p := range page {
 			if p.Origin != nil {
