@@ -211,8 +211,10 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	uploads := n.startMedia(metrics, rules)
 	previewService := n.makePreviews(postService, uploads)
 	filterService := &filters.Service{Rows: n.store, Now: n.deps.Now}
-	archives := accountarchive.New(accounts, postService, relations, listService, filterService, uploads, inbox, n.deps.Now)
-	archives.Federation, archives.Dir = n.federation, n.deps.Uploads
+	archives := &accountarchive.Service{
+		Rows: n.store, Users: accounts, Posts: postService, Graph: relations, Lists: listService, Filters: filterService, Media: uploads, Notifications: inbox,
+		Jobs: n.jobs, Now: n.deps.Now, Limit: publishing.NewLimit(n.cfg.PostsPerMinute), Federation: n.federation, Dir: n.deps.Uploads,
+	}
 	moderators = &moderation.Service{
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Web: servers, Ended: n.logInEnded, Now: n.deps.Now,
 	}

@@ -48,11 +48,13 @@ func newFixture(t *testing.T) *fixture {
 	kept := files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}, Now: now})
 	w.Service = &builtin.Service{
 		Jobs: jobs.New(jobs.Config{Rows: w.rows, Now: now}), Posts: postService, Files: kept, Now: now,
-		Takeout: accountarchive.New(accounts, postService, relations,
-			lists.New(lists.Config{Rows: w.rows, Users: accounts, Relations: relations, Now: now}),
-			&filters.Service{Rows: w.rows, Now: now},
-			media.New(media.Config{Rows: w.rows, Files: kept, Dir: t.TempDir()}),
-			notify.New(notify.Config{Rows: w.rows, Users: accounts}), now),
+		Takeout: &accountarchive.Service{
+			Rows: w.rows, Users: accounts, Posts: postService, Graph: relations, Jobs: jobs.New(jobs.Config{Rows: w.rows, Now: now}), Now: now,
+			Lists:         lists.New(lists.Config{Rows: w.rows, Users: accounts, Relations: relations, Now: now}),
+			Filters:       &filters.Service{Rows: w.rows, Now: now},
+			Media:         media.New(media.Config{Rows: w.rows, Files: kept, Dir: t.TempDir()}),
+			Notifications: notify.New(notify.Config{Rows: w.rows, Users: accounts}),
+		},
 	}
 	for name, who := range map[string]*social.Identity{"ada": &w.ada, "bob": &w.bob} {
 		s, err := accounts.Create(t.Context(), social.NewUser{Username: name, Password: "correct horse"})
