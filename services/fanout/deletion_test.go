@@ -3,7 +3,6 @@ package fanout_test
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -14,9 +13,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/fanout"
 	"grapevine/services/integrations/jobs"
-	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -36,134 +33,6 @@ func (w *fixture) entries(except []store.Entry) (all []store.Entry) {
 		}
 	}
 	return all
-}
-
-// populate creates the account ann with a row of every kind that is deleted with an account. before
-// holds the rows of other accounts that already existed, including bob's. The worker's log is
-// paused, so that rows which are removed as soon as they are processed still exist.
-func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Entry) {
-	w.t.Helper()
-	bob, eve, dan := w.signUp("bob"), w.signUp("eve"), w.signUp("dan")
-	w.follow(eve, bob)
-	w.follow(dan, bob)
-	synctest.Wait()
-	bobs, bobsList := w.post(bob, social.NewPost{Text: "hello"}), w.listOf(bob, eve)
-	announcement := schema.NewAnnouncementID(time.Now())
-	w.write(store.Mutation{Key: schema.Announcement(announcement), Op: store.Put})
-	synctest.Wait()
-	before = w.entries(nil)
-
-	ctx := w.t.Context()
-	ann = w.signUp("ann")
-	w.hook(ann, "*", "message:news")
-	w.setAllOptions(bob, ann)
-	for who, other := range map[social.Identity]string{ann: bob.User, bob: ann.User} {
-		w.must(w.graph.SetNote(ctx, who, who.User, other, "a note"))
-		w.must(w.graph.DismissSuggestion(ctx, who, who.User, other))
-	}
-	synctest.Wait()
-	post := w.post(ann, social.NewPost{Text: "#tag @bob", Key: "k", Media: []string{w.picture(ann)}})
-	avatar := w.picture(ann)
-	w.write(schema.UseMedia(schema.ProfilePicture(ann.User, avatar))...)
-	w.write(schema.UseMedia(schema.Thumbnail(avatar, w.picture(ann)))...)
-	synctest.Wait()
-	w.follow(eve, ann)
-	w.follow(ann, bob)
-	for _, e := range []edge{{ann.User, bob.User}, {eve.User, ann.User}} {
-		w.must(w.do("befriend", e))
-		w.must(w.do("mute", e))
-	}
-	w.must(w.do("block", edge{ann.User, dan.User}))
-	w.must(w.do("block", edge{dan.User, ann.User}))
-	w.post(ann, social.NewPost{Text: "to bob", ReplyTo: bobs, Visibility: social.Followers})
-	w.post(ann, social.NewPost{Text: "to all", ReplyTo: bobs})
-	w.post(ann, social.NewPost{Text: "for @bob", Visibility: social.Direct})
-	synctest.Wait()
-	w.must(w.conversations().Read(ctx, ann, schema.ConversationID(ann.User, []string{bob.User}), ""))
-	for who, id := range map[social.Identity]string{ann: bobs, bob: post} {
-		w.must(w.posts.Like(ctx, who, id))
-		w.must(w.posts.Repost(ctx, who, id))
-		w.must(w.posts.Bookmark(ctx, who, id))
-		w.write(store.Mutation{Key: schema.Vote(id, who.User), Op: store.Put, Value: []byte{0}})
-	}
-	_, err := w.posts.Revise(ctx, ann, post, social.PostPatch{Text: new("#other @eve")})
-	w.must(err)
-	w.must(w.posts.FollowTag(ctx, ann, "tag"))
-	w.must(w.posts.FeatureTag(ctx, ann, "tag"))
-	w.listOf(ann, bob)
-	w.must(w.lists().Add(ctx, bob, bobsList, ann.User))
-	w.say(ann, "news")
-	w.addObjects(ann)
-	w.addJobs(ann)
-	w.must(w.users.LogOut(ctx, ann))
-	slot, _ := social.SlotOf(ann.User)
-	notice := social.Notice{ID: social.NewID(slot, time.Now()), Kind: social.NoticeRenamed, At: time.Now()}
-	w.write(
-		store.Mutation{Key: schema.Notice(ann.User, notice.ID), Op: store.Put, Value: schema.EncodeNotice(notice)},
-		store.Mutation{Key: schema.NotificationRead(ann.User, notice.ID), Op: store.Put, Value: schema.EncodeReadMark([]string{notice.ID})},
-		store.Mutation{Key: schema.NotifyPreference(ann.User, social.NotifyLike), Op: store.Put},
-	)
-	w.must(w.posts.Pin(ctx, ann, post))
-	w.post(ann, social.NewPost{Text: "which?", Quote: bobs, Poll: &social.NewPoll{Options: []string{"a", "b"}, EndsAt: time.Now().Add(time.Hour)}})
-	w.must(w.posts.MuteThread(ctx, ann, bobs))
-	w.write(store.Mutation{Key: schema.CountedQuote(post, bobs), Op: store.Put, Value: schema.EncodeCause(schema.Cause{At: 1, By: bob.User})})
-	own := w.post(ann, social.NewPost{Text: "again"})
-	w.must(w.posts.RepostAs(ctx, ann, own, social.Followers))
-	w.must(w.posts.RepostAs(ctx, bob, own, social.Followers))
-	w.must(w.posts.RevokeQuote(ctx, bob, bobs, w.post(ann, social.NewPost{Text: "look", Quote: bobs})))
-	w.write(schema.PutMarker(schema.HomeMarker(ann.User), []byte(bobs), 1), store.Mutation{Key: schema.FilterPart(ann.User, notice.ID, notice.ID), Op: store.Put, Fields: []store.FieldValue{schema.Text(schema.FieldFilterPart, "{}")}})
-	w.write(store.Mutation{Key: schema.Push(ann.User, notice.ID), Op: store.Put, Value: schema.Document(schema.PushRecord{})})
-	for _, k := range []store.Key{schema.Edited(bob.User, post), schema.PollEnded(bob.User, post)} {
-		w.write(store.Mutation{Key: k, Op: store.Put, Value: schema.EncodeCause(schema.Cause{At: 1, By: ann.User})})
-	}
-	w.write(append(schema.FileReport(social.Report{ID: notice.ID, Kind: social.ReportComplaint, User: ann.User}), schema.ReachChanged(ann.User, schema.ReachLock))...)
-	w.write(schema.Set(schema.User(ann.User), schema.Flag(schema.FieldSilenced, true)), schema.ReachChanged(ann.User, schema.ReachStanding))
-	for _, k := range []store.Key{
-		schema.Grant(ann.User, notice.ID),
-		schema.Alias(ann.User, "ann@example.org"), schema.Received(ann.User, "a like"), schema.SigningKey(ann.User),
-		schema.DomainBlock(ann.User, "far.example"), schema.CrossFollow(schema.Following(ann.User, bob.User), "far.example"),
-		schema.RemotePublic(post), schema.RemoteReader(post, bob.User),
-		schema.NotificationPolicy(ann.User), schema.AcceptedSender(ann.User, bob.User), schema.AcceptedSender(bob.User, ann.User),
-		schema.Address(ann.User, "ann@example.org"), schema.RecoveryCode(ann.User, "code"), schema.Applied(ann.User, eve.User),
-		schema.Channel(ann.User, notice.ID), schema.ChannelMember(ann.User, notice.ID, bob.User),
-		schema.Role(ann.User), schema.SignUpSent(ann.User, bob.User), schema.Warned(social.Action{ID: notice.ID, User: ann.User}),
-		schema.ReportSent(social.Report{ID: notice.ID, User: ann.User, Reporter: eve.User}, bob.User),
-		schema.Reaction(announcement, "🍵", ann.User), schema.AnnouncementRead(ann.User, announcement), schema.ModerationNote(ann.User, notice.ID),
-	} {
-		w.write(store.Mutation{Key: k, Op: store.Put})
-	}
-	w.write(store.Mutation{Key: schema.Sent(ann.User, schema.SendProfile, ""), Op: store.Put, Value: schema.Document(schema.SentActivity{})})
-	synctest.Wait()
-	l.hold(true)
-	name := "anna"
-	_, err = w.users.Update(ctx, ann, ann.User, social.UserPatch{Username: &name})
-	w.must(err)
-	w.must(w.do("unfriend", edge{ann.User, eve.User}))
-	return ann, bob, before
-}
-
-// addJobs creates a queue for a user, with a job, a token and a schedule.
-func (w *fixture) addJobs(who social.Identity) {
-	w.t.Helper()
-	kept, payload := jobs.New(jobs.Config{Rows: w.rows, Secrets: secrets.NewKeyring(secrets.Secret{1})}), json.RawMessage("1")
-	_, err := kept.Add(w.t.Context(), who, social.NewJob{Queue: "thumbnails", Payload: payload, Key: "one"})
-	w.must(err)
-	_, err = kept.NewToken(w.t.Context(), who, "thumbnails", "", "")
-	w.must(err)
-	_, err = kept.SetSchedule(w.t.Context(), who, social.JobSchedule{Queue: "thumbnails", Name: "nightly", Cron: "@daily", Payload: payload})
-	w.must(err)
-}
-
-// picture creates a file that the user can attach to a post.
-func (w *fixture) picture(who social.Identity) string {
-	w.t.Helper()
-	f, err := files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}}).Create(w.t.Context(), who.User, strings.NewReader("a picture"), 100)
-	w.must(err)
-	w.write(store.Mutation{
-		Key: schema.File(f.ID), Op: store.Update,
-		Fields: schema.EncodeMedium(schema.Medium{Owner: who.User, Media: social.Media{Type: "image/png", Size: f.Size}}),
-	})
-	return f.ID
 }
 
 // A node may learn of a post's deletion before it has the entry of someone's repost of it.
@@ -288,7 +157,8 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		w.start(l, true, nil)
-		ann, bob, before := w.populate(l)
+		p := w.populate(l)
+		ann, bob, before := p.ann, p.bob, p.before
 		had := w.entries(before)
 		for f, kind := range schema.Kinds() {
 			has := slices.ContainsFunc(had, func(e store.Entry) bool { return e.Key.Family == f })
@@ -298,6 +168,7 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 		}
 		l.hold(false)
 		w.must(w.users.Delete(t.Context(), ann, ann.User))
+		w.expireUploads()
 		before = append(before, store.Entry{Key: schema.Departed(ann.User)})
 		check := func(when string) {
 			time.Sleep(time.Minute)
@@ -356,7 +227,8 @@ func TestNothingOutlivesItsPostListOrWebhook(t *testing.T) {
 			inBubble(t, func(w *fixture) {
 				l := newLog(w)
 				w.start(l, true, nil)
-				ann, bob, _ := w.populate(l)
+				p := w.populate(l)
+				ann, bob := p.ann, p.bob
 				ids := w.rowsOf(parent, ann)
 				l.hold(false)
 				if parent == schema.FamilyAuthorPost {
