@@ -14,7 +14,7 @@ const minAdjacent = 8
 
 // loadAdjacent reads rows of one slot and family with one scan, as when the end of a list is removed. It
 // gives up once it has passed more rows than it was asked for, and leaves the rest unread.
-func (t *txn) loadAdjacent(rows []*staged) error {
+func (eb *engineBatch) loadAdjacent(rows []*staged) error {
 	if len(rows) < minAdjacent {
 		return nil
 	}
@@ -25,7 +25,7 @@ func (t *txn) loadAdjacent(rows []*staged) error {
 	rows = slices.SortedFunc(slices.Values(rows), func(a, b *staged) int { return a.key.Compare(b.key) })
 	prefix, spare := dataKey(group), len(rows)
 	var failed error
-	err := t.snapshot.Scan(prefix, dataKey(rows[0].key), false, func(key, value []byte) bool {
+	err := eb.snapshot.Scan(prefix, dataKey(rows[0].key), false, func(key, value []byte) bool {
 		spare--
 		for sort := key[len(prefix):]; len(rows) > 0 && rows[0].key.Sort <= string(sort); rows = rows[1:] {
 			if rows[0].key.Sort != string(sort) {

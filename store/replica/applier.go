@@ -12,9 +12,9 @@ import (
 
 // work is a change to the engine. The applier calls its methods in this order.
 type work interface {
-	// add adds the effects to the transaction. An error means that the transaction is unusable; if
+	// add adds the effects to the engine batch. An error means that the engine batch is unusable; if
 	// only this work is rejected, finish reports that.
-	add(*txn) error
+	add(*engineBatch) error
 	// finish reports that the effects are durable, or why they are not.
 	finish(error)
 	// size estimates the memory that the work uses while it is queued, in bytes.
@@ -138,15 +138,15 @@ func (s *Store) refuseQueued() {
 
 func (s *Store) applyGroup(first work) (size int) {
 	group := []work{first}
-	err := s.transact(func(t *txn) error {
-		err := first.add(t)
+	err := s.inEngineBatch(func(eb *engineBatch) error {
+		err := first.add(eb)
 		for err == nil {
-			w := s.nextWork(t)
+			w := s.nextWork(eb)
 			if w == nil {
 				break
 			}
 			group = append(group, w)
-			err = w.add(t)
+			err = w.add(eb)
 		}
 		return err
 	})
@@ -165,31 +165,33 @@ func (s *Store) applyGroup(first work) (size int) {
 // applyAlone commits one work item, in parts if necessary: small changes to large rows need a large
 // batch.
 func (s *Store) applyAlone(w work) error {
-	err := s.transact(w.add)
-	whole, ok := w.(interface{ parts() []func(*txn) error })
+	err := s.inEngineBatch(w.add)
+	whole, ok := w.(interface {
+		parts() []func(*engineBatch) error
+	})
 	if !ok || !errors.Is(err, store.ErrBatchTooLarge) {
 		return err
 	}
 	for _, part := range whole.parts() {
-		if err := s.transact(part); err != nil {
+		if err := s.inEngineBatch(part); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// transact runs fn on a transaction over a snapshot and commits it.
-func (s *Store) transact(fn func(*txn) error) error {
-	var t *txn
+// inEngineBatch runs fn on an engine batch over a snapshot and commits it.
+func (s *Store) inEngineBatch(fn func(*engineBatch) error) error {
+	var eb *engineBatch
 	err := s.engine.View(func(snapshot store.Snapshot) error {
-		t = s.newTxn(snapshot)
-		defer func() { t.snapshot = nil }() // t outlives the snapshot
-		return fn(t)
+		eb = s.newEngineBatch(snapshot)
+		defer func() { eb.snapshot = nil }() // eb outlives the snapshot
+		return fn(eb)
 	})
 	if err != nil {
 		return err
 	}
-	return s.commit(t)
+	return s.commit(eb)
 }
 
 // finishGroup replicates the committed writes and notifies all waiting callers.
@@ -242,10 +244,10 @@ func (s *Store) notifyCoordinated(group []work) {
 	}
 }
 
-// nextWork returns more work for the transaction, or nil if the transaction is full or
+// nextWork returns more work for the engine batch, or nil if the engine batch is full or
 // the queue is empty.
-func (s *Store) nextWork(t *txn) work {
-	if t.size() > s.engine.MaxBatch()*5/8 { // a large write or a page takes a third of a batch
+func (s *Store) nextWork(eb *engineBatch) work {
+	if eb.size() > s.engine.MaxBatch()*5/8 { // a large write or a page takes a third of a batch
 		return nil
 	}
 	select {
@@ -256,37 +258,37 @@ func (s *Store) nextWork(t *txn) work {
 	}
 }
 
-// commit makes the transaction durable and then visible. It invalidates caches before it updates
+// commit makes the engine batch durable and then visible. It invalidates caches before it updates
 // the vectors, so that a reader that sees a dot cannot get a cached value from before that write.
-func (s *Store) commit(t *txn) error {
-	t.finish(s.Last())
-	if len(t.batch.Ops) == 0 {
+func (s *Store) commit(eb *engineBatch) error {
+	eb.finish(s.Last())
+	if len(eb.out.Ops) == 0 {
 		return nil
 	}
 	// A commit must not be cancelled halfway, since it must be known whether its dots were used.
 	ctx := context.WithoutCancel(s.ctx)
 	if fault.AckBeforeFsync.IsOn() {
-		s.done.Go(func() { _ = s.engine.Commit(ctx, &t.batch) })
-	} else if err := s.engine.Commit(ctx, &t.batch); err != nil {
+		s.done.Go(func() { _ = s.engine.Commit(ctx, &eb.out) })
+	} else if err := s.engine.Commit(ctx, &eb.out); err != nil {
 		return err
 	}
-	s.spread(t)
-	s.settleTxn(t)
-	if n := len(t.changes); n > 0 {
+	s.spread(eb)
+	s.settleEngineBatch(eb)
+	if n := len(eb.changes); n > 0 {
 		s.metrics.applied.Add(float64(n))
-		s.changeLog.committed(t.changes)
+		s.changeLog.committed(eb.changes)
 		s.applied.broadcast()
 	}
 	return nil
 }
 
-// settleTxn updates the in-memory state after a transaction has become durable.
-func (s *Store) settleTxn(t *txn) {
+// settleEngineBatch updates the in-memory state after an engine batch has become durable.
+func (s *Store) settleEngineBatch(eb *engineBatch) {
 	now := time.Now()
-	for _, p := range t.used {
-		s.partitions[p].add(&t.parts[p], now)
+	for _, p := range eb.used {
+		s.partitions[p].add(&eb.parts[p], now)
 	}
-	for _, then := range t.then {
+	for _, then := range eb.then {
 		then()
 	}
 }

@@ -104,17 +104,17 @@ func (h backupHost) Commit(ctx context.Context, p store.Partition, step backup.S
 
 // restore applies a step of a restore under a new dot. The delta has no rows if all births exist
 // already.
-func (t *txn) restore(p store.Partition, step backup.Step) (delta, error) {
-	dot := t.nextDot(p)
+func (eb *engineBatch) restore(p store.Partition, step backup.Step) (delta, error) {
+	dot := eb.nextDot(p)
 	rows, newest, err := step.Changes(dot, func(k store.Key) (crdt.Row, error) {
-		stored, err := t.read(k)
+		stored, err := eb.read(k)
 		return stored.row, err
 	})
 	if err != nil || len(rows) == 0 {
 		return delta{partition: p}, err
 	}
-	t.s.clock.Observe(newest) // so that later writes get later timestamps
-	d := delta{partition: p, dot: dot, time: t.s.clock.Now(), rows: rows}
-	t.clock = d.time
-	return d, t.apply(&d)
+	eb.s.clock.Observe(newest) // so that later writes get later timestamps
+	d := delta{partition: p, dot: dot, time: eb.s.clock.Now(), rows: rows}
+	eb.clock = d.time
+	return d, eb.apply(&d)
 }

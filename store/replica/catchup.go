@@ -92,14 +92,14 @@ type completeWork struct {
 
 func (w *completeWork) size() int64      { return 0 }
 func (w *completeWork) finish(err error) { w.done <- err }
-func (w *completeWork) add(t *txn) error {
+func (w *completeWork) add(eb *engineBatch) error {
 	w.opened = make([]bool, len(w.partitions))
 	for i, p := range w.partitions {
-		if !t.stores(p) || t.s.partitions[p].currentGeneration() != w.generations[i] {
+		if !eb.stores(p) || eb.s.partitions[p].currentGeneration() != w.generations[i] {
 			continue
 		}
-		if rec := t.peek(p); !rec.complete || rec.hinted > 0 {
-			rec = t.record(p)
+		if rec := eb.peek(p); !rec.complete || rec.hinted > 0 {
+			rec = eb.record(p)
 			rec.hadHints = rec.hadHints || rec.hinted > 0
 			rec.complete, rec.hinted = true, 0 // any hints are now the owner's own rows
 			rec.inherited.Clear()

@@ -4,11 +4,11 @@
 //
 // To understand a write, read these five files in order:
 //
-//	write.go    chooses a coordinator, queues the write there and waits for its copies
-//	applier.go  commits everything that is queued with one sync, in one goroutine
-//	txn.go      checks the write's conditions, gives it a dot and merges it into the rows
-//	outbox.go   sends it to the other owners and counts their acknowledgements
-//	inbox.go    applies it on the other owners and acknowledges it
+//	write.go        chooses a coordinator, queues the write there and waits for its copies
+//	applier.go      commits everything that is queued with one sync, in one goroutine
+//	enginebatch.go  checks the write's conditions, gives it a dot and merges it into the rows
+//	outbox.go       sends it to the other owners and counts their acknowledgements
+//	inbox.go        applies it on the other owners and acknowledges it
 //
 // The other topics start here:
 //

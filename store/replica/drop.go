@@ -80,21 +80,21 @@ func (w *dropWork) size() int64      { return 0 }
 func (w *dropWork) finish(err error) { w.done <- err }
 func (w *dropWork) wait() error      { return <-w.done }
 
-func (w *dropWork) add(t *txn) error {
-	p := t.s.partitions[w.partition]
-	ctx := t.context(w.partition)
-	if t.s.stores(w.partition) || !ctx.adding.Empty() || !w.proved.Covers(ctx.applied) {
+func (w *dropWork) add(eb *engineBatch) error {
+	p := eb.s.partitions[w.partition]
+	ctx := eb.context(w.partition)
+	if eb.s.stores(w.partition) || !ctx.adding.Empty() || !w.proved.Covers(ctx.applied) {
 		return nil // the copy is needed again, or new writes have arrived
 	}
-	rec, used := newRecord(), t.peek(w.partition)
+	rec, used := newRecord(), eb.peek(w.partition)
 	rec.dropping, rec.last = true, used.last
-	if r := t.identity.replica; ctx.applied.Max(r) > 0 {
+	if r := eb.identity.replica; ctx.applied.Max(r) > 0 {
 		rec.last = causal.Dot{Replica: r, Seq: max(ctx.applied.Max(r), lastOf(used.last, r))}
 	}
-	t.part(w.partition).record = rec
-	t.then = append(t.then, func() {
+	eb.part(w.partition).record = rec
+	eb.then = append(eb.then, func() {
 		p.reset()
-		t.s.metrics.dropped.Inc()
+		eb.s.metrics.dropped.Inc()
 	})
 	return nil
 }
@@ -137,17 +137,17 @@ func (w *sweepWork) size() int64      { return 0 }
 func (w *sweepWork) finish(err error) { w.done <- err }
 func (w *sweepWork) wait() error      { return <-w.done }
 
-func (w *sweepWork) add(t *txn) error {
-	if !t.peek(w.partition).dropping {
+func (w *sweepWork) add(eb *engineBatch) error {
+	if !eb.peek(w.partition).dropping {
 		return nil
 	}
 	left := sweepChunk
-	err := t.s.scanPartition(t.snapshot, w.partition, w.after, func(key, _ []byte) (bool, error) {
+	err := eb.s.scanPartition(eb.snapshot, w.partition, w.after, func(key, _ []byte) (bool, error) {
 		k, err := parseDataKey(key)
 		if err != nil {
 			return false, err
 		}
-		t.drop(k)
+		eb.drop(k)
 		if left--; left == 0 {
 			w.reached = bytes.Clone(key)
 		}
@@ -158,16 +158,16 @@ func (w *sweepWork) add(t *txn) error {
 	}
 	if left > 0 {
 		prefix := dotKey(w.partition, causal.Dot{})[:3]
-		err = t.snapshot.Scan(prefix, nil, false, func(key, _ []byte) bool {
-			t.batch.Delete(bytes.Clone(key))
+		err = eb.snapshot.Scan(prefix, nil, false, func(key, _ []byte) bool {
+			eb.out.Delete(bytes.Clone(key))
 			left--
 			return left > 0
 		})
 	}
 	if err == nil && left > 0 {
 		rec := newRecord()
-		rec.last = t.peek(w.partition).last
-		t.part(w.partition).record = rec
+		rec.last = eb.peek(w.partition).last
+		eb.part(w.partition).record = rec
 	}
 	return err
 }

@@ -110,18 +110,18 @@ func TestHintArrivingAtEndOfDropIsKept(t *testing.T) {
 	})
 }
 
-// together is work that is applied in one transaction.
+// together is work that is applied in one engine batch.
 type together struct {
 	sweep *sweepWork
 	hint  *localWrite
 }
 
 func (w together) size() int64 { return 0 }
-func (w together) add(t *txn) error {
-	if err := w.sweep.add(t); err != nil {
+func (w together) add(eb *engineBatch) error {
+	if err := w.sweep.add(eb); err != nil {
 		return err
 	}
-	return w.hint.add(t)
+	return w.hint.add(eb)
 }
 func (w together) finish(err error) { w.sweep.finish(err) }
 func (w together) wait() error      { return w.sweep.wait() }

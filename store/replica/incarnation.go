@@ -105,15 +105,15 @@ func (s *Store) loadIdentity() error {
 }
 
 // renew gives this node a new incarnation, in the same commit as its first dot.
-func (t *txn) renew() {
-	t.identity = identity{drawReplica(), true}
-	t.batch.Put(metaKey(metaReplica), binary.BigEndian.AppendUint64(nil, uint64(t.identity.replica)))
-	id := t.identity
-	t.then = append(t.then, func() {
-		t.s.identity.set(id)
-		t.s.metrics.incarnations.Inc()
-		t.s.log.Info("new incarnation: the disk may be missing writes of the previous one", "replica", id.replica)
-		t.s.ringChanged.raise() // so that the ring view gets the new id
+func (eb *engineBatch) renew() {
+	eb.identity = identity{drawReplica(), true}
+	eb.out.Put(metaKey(metaReplica), binary.BigEndian.AppendUint64(nil, uint64(eb.identity.replica)))
+	id := eb.identity
+	eb.then = append(eb.then, func() {
+		eb.s.identity.set(id)
+		eb.s.metrics.incarnations.Inc()
+		eb.s.log.Info("new incarnation: the disk may be missing writes of the previous one", "replica", id.replica)
+		eb.s.ringChanged.raise() // so that the ring view gets the new id
 	})
 }
 
@@ -125,9 +125,9 @@ type incarnationWork struct {
 
 func (w *incarnationWork) size() int64      { return 0 }
 func (w *incarnationWork) finish(err error) { w.done <- err }
-func (w *incarnationWork) add(t *txn) error {
-	if t.identity.replica == w.of {
-		t.renew()
+func (w *incarnationWork) add(eb *engineBatch) error {
+	if eb.identity.replica == w.of {
+		eb.renew()
 	}
 	return nil
 }
@@ -208,10 +208,10 @@ func (s *Store) handleSeen(ctx context.Context, _ p2p.NodeID, request seenReques
 // barrier is work without effect. It is done when everything queued before it is done.
 type barrier chan error
 
-func (b barrier) size() int64      { return 0 }
-func (b barrier) add(*txn) error   { return nil }
-func (b barrier) finish(err error) { b <- err }
-func (b barrier) wait() error      { return <-b }
+func (b barrier) size() int64            { return 0 }
+func (b barrier) add(*engineBatch) error { return nil }
+func (b barrier) finish(err error)       { b <- err }
+func (b barrier) wait() error            { return <-b }
 
 // runProof asks all other members whether they know later dots of this incarnation than the disk
 // has. Until all have answered, the next write starts a new incarnation.

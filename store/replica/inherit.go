@@ -139,40 +139,40 @@ func (w *inheritWork) size() int64      { return w.bytes }
 func (w *inheritWork) finish(err error) { w.done <- err }
 func (w *inheritWork) wait() error      { return <-w.done }
 
-func (w *inheritWork) add(t *txn) error {
-	if !t.stores(w.partition) || t.peek(w.partition).complete {
+func (w *inheritWork) add(eb *engineBatch) error {
+	if !eb.stores(w.partition) || eb.peek(w.partition).complete {
 		return nil
 	}
-	rec := t.record(w.partition)
+	rec := eb.record(w.partition)
 	for _, c := range w.unfinished {
 		if !rec.inherited.Contains(c.Inherited) { // otherwise an earlier answer has decided
-			t.changes = append(t.changes, c)
+			eb.changes = append(eb.changes, c)
 		}
 	}
 	rec.inherited.Merge(w.vector)
-	t.staged += int(w.bytes)
+	eb.staged += int(w.bytes)
 	return nil
 }
 
 // logWrite logs the change that a dot made.
-func (t *txn) logWrite(p store.Partition, d causal.Dot, keys []store.Key) {
+func (eb *engineBatch) logWrite(p store.Partition, d causal.Dot, keys []store.Key) {
 	c := store.Change{Partition: p, Dot: d, Keys: keys}
-	if t.peek(p).inherited.Contains(d) {
-		c.Done = len(t.s.cfg.Stages)
+	if eb.peek(p).inherited.Contains(d) {
+		c.Done = len(eb.s.cfg.Stages)
 	}
-	t.changes = append(t.changes, c)
+	eb.changes = append(eb.changes, c)
 }
 
 // logPage logs the rows that a page of a snapshot has changed. They stand for the dots of the sender's
 // base. If those are done, only rows of indexed families are logged: a reader that needs the others
 // loads a partition when this node begins to serve it.
-func (t *txn) logPage(w *snapshotPage, keys []store.Key) {
-	c, rec := store.Change{Partition: w.partition, Keys: keys}, t.peek(w.partition)
-	if !rec.inherited.Empty() && rec.inherited.Covers(t.context(w.partition).applied.Missing(w.stable)) {
-		c.Done = len(t.s.cfg.Stages)
-		c.Keys = slices.Clone(slices.DeleteFunc(keys, func(k store.Key) bool { return !t.s.cfg.Indexed(k.Family) }))
+func (eb *engineBatch) logPage(w *snapshotPage, keys []store.Key) {
+	c, rec := store.Change{Partition: w.partition, Keys: keys}, eb.peek(w.partition)
+	if !rec.inherited.Empty() && rec.inherited.Covers(eb.context(w.partition).applied.Missing(w.stable)) {
+		c.Done = len(eb.s.cfg.Stages)
+		c.Keys = slices.Clone(slices.DeleteFunc(keys, func(k store.Key) bool { return !eb.s.cfg.Indexed(k.Family) }))
 	}
 	if len(c.Keys) > 0 {
-		t.changes = append(t.changes, c)
+		eb.changes = append(eb.changes, c)
 	}
 }

@@ -277,8 +277,8 @@ func (p *partition) open(generation int) {
 	}
 }
 
-// seenBy is the causal context of a partition within an uncommitted transaction: the
-// applied dots and those that the transaction adds.
+// seenBy is the causal context of a partition within an uncommitted engine batch: the
+// applied dots and those that the engine batch adds.
 type seenBy struct {
 	applied *causal.Vector
 	adding  causal.Vector

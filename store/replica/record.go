@@ -12,7 +12,7 @@ import (
 )
 
 // record is the durable state of a partition besides its rows and its log of dots. It is
-// immutable once installed; a transaction modifies a copy.
+// immutable once installed; an engine batch modifies a copy.
 type record struct {
 	// base has the dots whose log entries were dropped. It is closed: it also has the
 	// births that its dots ended (stability.go explains why).

@@ -199,11 +199,11 @@ func (w *snapshotPage) size() int64      { return w.bytes }
 func (w *snapshotPage) finish(err error) { w.done <- errors.Join(err, w.err) }
 func (w *snapshotPage) wait() error      { return <-w.done }
 
-func (w *snapshotPage) add(t *txn) error {
-	if w.err = w.refused(t); w.err != nil {
+func (w *snapshotPage) add(eb *engineBatch) error {
+	if w.err = w.refused(eb); w.err != nil {
 		return nil
 	}
-	local, cut, err := t.localRows(w.partition, w.after, w.last)
+	local, cut, err := eb.localRows(w.partition, w.after, w.last)
 	if err != nil {
 		return err
 	}
@@ -211,10 +211,10 @@ func (w *snapshotPage) add(t *txn) error {
 	if cut != nil {
 		reached = cut
 	}
-	budget := t.size() + t.s.engine.MaxBatch()/3
+	budget := eb.size() + eb.s.engine.MaxBatch()/3
 	var changed []store.Key
 	remote, done := w.rows, w.after
-	for len(remote)+len(local) > 0 && t.size() <= budget {
+	for len(remote)+len(local) > 0 && eb.size() <= budget {
 		e, stored := nextEntry(&local, &remote)
 		key := dataKey(e.Key)
 		if isAfter(key, reached) {
@@ -224,9 +224,9 @@ func (w *snapshotPage) add(t *txn) error {
 			continue
 		}
 		if !stored {
-			t.stage(e.Key).unread = false // the scan has shown that the engine lacks it
+			eb.stage(e.Key).unread = false // the scan has shown that the engine lacks it
 		}
-		dirty, err := t.mergeState(e.Key, t.context(w.partition), e.Row, w.theirs)
+		dirty, err := eb.mergeState(e.Key, eb.context(w.partition), e.Row, w.theirs)
 		if err != nil {
 			return err
 		}
@@ -234,22 +234,22 @@ func (w *snapshotPage) add(t *txn) error {
 			changed = append(changed, e.Key)
 		}
 	}
-	t.logPage(w, changed)
+	eb.logPage(w, changed)
 	if len(local) == 0 && len(remote) == 0 {
 		done = reached
 	}
 	if w.reached = done; !w.rowsOnly {
-		w.progress(t, done)
+		w.progress(eb, done)
 	}
 	return nil
 }
 
 // refused returns why the page cannot be used, or nil if it can. While the page was in transit, the
 // snapshot may have advanced, or the partition may have moved to other nodes.
-func (w *snapshotPage) refused(t *txn) error {
-	sn := t.peek(w.partition).snapshot
+func (w *snapshotPage) refused(eb *engineBatch) error {
+	sn := eb.peek(w.partition).snapshot
 	follows := w.rowsOnly || len(w.after) == 0 || sn != nil && bytes.Equal(sn.after, w.after)
-	if !t.stores(w.partition) || sn != nil && sn.phase != copying || !follows {
+	if !eb.stores(w.partition) || sn != nil && sn.phase != copying || !follows {
 		return errNotMine
 	}
 	return nil
@@ -258,13 +258,13 @@ func (w *snapshotPage) refused(t *txn) error {
 // progress records that the rows up to a key have arrived, or all rows if done is nil. In that case
 // the sender's base is added to the dots that this node has seen. Since the base is closed, it has
 // every birth that its dots ended, so none of these can reappear.
-func (w *snapshotPage) progress(t *txn, done []byte) {
-	rec := t.record(w.partition)
+func (w *snapshotPage) progress(eb *engineBatch, done []byte) {
+	rec := eb.record(w.partition)
 	rec.snapshot = &snapshotProgress{stable: w.stable, after: done}
 	if len(done) == 0 {
 		rec.snapshot.phase = settling
 		rec.base.Merge(w.stable)
-		t.context(w.partition).adding.Merge(w.stable)
+		eb.context(w.partition).adding.Merge(w.stable)
 	}
 }
 
@@ -286,8 +286,8 @@ const localChunk = 4096
 // localRows returns the local keys that follow the key after, up to last or, if that is
 // empty, to the end of the partition. If there are too many, cut is the key at which it
 // stopped.
-func (t *txn) localRows(p store.Partition, after, last []byte) (keys []store.Key, cut []byte, err error) {
-	err = t.s.scanPartition(t.snapshot, p, after, func(key, _ []byte) (bool, error) {
+func (eb *engineBatch) localRows(p store.Partition, after, last []byte) (keys []store.Key, cut []byte, err error) {
+	err = eb.s.scanPartition(eb.snapshot, p, after, func(key, _ []byte) (bool, error) {
 		if isAfter(key, last) {
 			return false, nil
 		}
@@ -338,8 +338,8 @@ func (sn *snapshotProgress) withEnded(k store.Key, local, remote crdt.Row) crdt.
 }
 
 // mergeState merges a remote state into a row and reports whether that changed it.
-func (t *txn) mergeState(k store.Key, mine causal.Context, remote crdt.Row, theirs causal.Context) (changed bool, err error) {
-	r, err := t.read(k)
+func (eb *engineBatch) mergeState(k store.Key, mine causal.Context, remote crdt.Row, theirs causal.Context) (changed bool, err error) {
+	r, err := eb.read(k)
 	if err != nil {
 		return false, err
 	}
@@ -347,6 +347,6 @@ func (t *txn) mergeState(k store.Key, mine causal.Context, remote crdt.Row, thei
 		return false, nil
 	}
 	was := r.row
-	t.mergeInto(r, mine, remote, theirs)
+	eb.mergeInto(r, mine, remote, theirs)
 	return !was.IsZero() || !r.row.IsZero(), nil
 }

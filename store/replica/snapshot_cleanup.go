@@ -40,22 +40,22 @@ func (w *snapshotCleanup) size() int64      { return 0 }
 func (w *snapshotCleanup) finish(err error) { w.done <- err }
 func (w *snapshotCleanup) wait() error      { return <-w.done }
 
-func (w *snapshotCleanup) add(t *txn) error {
-	sn := t.peek(w.partition).snapshot
+func (w *snapshotCleanup) add(eb *engineBatch) error {
+	sn := eb.peek(w.partition).snapshot
 	if sn == nil || sn.phase == copying {
 		return nil
 	}
 	var last []byte
 	var err error
 	if sn.phase == settling {
-		last, err = w.settle(t, sn.after)
+		last, err = w.settle(eb, sn.after)
 	} else {
-		last, err = w.purge(t, sn.after)
+		last, err = w.purge(eb, sn.after)
 	}
 	if err != nil {
 		return err
 	}
-	rec := t.record(w.partition)
+	rec := eb.record(w.partition)
 	switch {
 	case last != nil:
 		rec.snapshot = &snapshotProgress{stable: sn.stable, phase: sn.phase, after: last}
@@ -68,12 +68,12 @@ func (w *snapshotCleanup) add(t *txn) error {
 }
 
 // settle drops unnecessary marks and returns the key at which it stopped.
-func (w *snapshotCleanup) settle(t *txn, after []byte) (last []byte, err error) {
-	if t.s.partitions[w.partition].stats.marks == 0 { // only the applier changes it
+func (w *snapshotCleanup) settle(eb *engineBatch, after []byte) (last []byte, err error) {
+	if eb.s.partitions[w.partition].stats.marks == 0 { // only the applier changes it
 		return nil, nil
 	}
 	seen := 0
-	err = t.s.scanPartition(t.snapshot, w.partition, after, func(key, value []byte) (bool, error) {
+	err = eb.s.scanPartition(eb.snapshot, w.partition, after, func(key, value []byte) (bool, error) {
 		seen++
 		row, _, err := crdt.ConsumeRow(value)
 		if err != nil {
@@ -84,11 +84,11 @@ func (w *snapshotCleanup) settle(t *txn, after []byte) (last []byte, err error) 
 			if err != nil {
 				return false, err
 			}
-			if err := t.merge(k, t.context(w.partition), crdt.Row{}, causal.Nothing{}); err != nil {
+			if err := eb.merge(k, eb.context(w.partition), crdt.Row{}, causal.Nothing{}); err != nil {
 				return false, err
 			}
 		}
-		if seen < cleanupChunk && t.size() <= t.s.engine.MaxBatch()/3 {
+		if seen < cleanupChunk && eb.size() <= eb.s.engine.MaxBatch()/3 {
 			return true, nil
 		}
 		last = bytes.Clone(key)
@@ -98,19 +98,19 @@ func (w *snapshotCleanup) settle(t *txn, after []byte) (last []byte, err error) 
 }
 
 // purge drops log entries that the base contains and returns the key at which it stopped.
-func (w *snapshotCleanup) purge(t *txn, after []byte) (last []byte, err error) {
-	base, seen := t.peek(w.partition).base, 0
+func (w *snapshotCleanup) purge(eb *engineBatch, after []byte) (last []byte, err error) {
+	base, seen := eb.peek(w.partition).base, 0
 	prefix := dotKey(w.partition, causal.Dot{})[:3]
 	var failed error
-	err = t.snapshot.Scan(prefix, after, false, func(key, _ []byte) bool {
+	err = eb.snapshot.Scan(prefix, after, false, func(key, _ []byte) bool {
 		seen++
 		_, d, err := parseDotKey(key)
 		if failed = err; err != nil {
 			return false
 		}
 		if base.Contains(d) && !bytes.Equal(key, after) {
-			t.batch.Delete(bytes.Clone(key))
-			t.statsDelta(w.partition).logged--
+			eb.out.Delete(bytes.Clone(key))
+			eb.statsDelta(w.partition).logged--
 		}
 		if seen < cleanupChunk {
 			return true

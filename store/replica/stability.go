@@ -134,25 +134,25 @@ type logEntry struct {
 	ended []causal.Dot
 }
 
-func (w *pruneWork) add(t *txn) error {
+func (w *pruneWork) add(eb *engineBatch) error {
 	w.pruned = 0
-	if !t.stores(w.partition) || t.peek(w.partition).snapshot != nil {
+	if !eb.stores(w.partition) || eb.peek(w.partition).snapshot != nil {
 		return nil
 	}
-	entries, err := w.collect(t)
+	entries, err := w.collect(eb)
 	if err != nil {
 		return err
 	}
-	moving := closure(entries, t.peek(w.partition).base)
+	moving := closure(entries, eb.peek(w.partition).base)
 	if len(moving) == 0 {
 		return nil
 	}
-	rec := t.record(w.partition)
+	rec := eb.record(w.partition)
 	for _, e := range moving {
-		t.batch.Delete(t.keep(appendDotKey(t.bytes, w.partition, e.dot)))
+		eb.out.Delete(eb.keep(appendDotKey(eb.bytes, w.partition, e.dot)))
 		rec.base.Add(e.dot)
 	}
-	t.statsDelta(w.partition).logged -= len(moving)
+	eb.statsDelta(w.partition).logged -= len(moving)
 	w.pruned = len(moving)
 	return nil
 }
@@ -160,14 +160,14 @@ func (w *pruneWork) add(t *txn) error {
 // collect returns the stable entries of the log, up to pruneChunk. It reads only those that may
 // have ended a birth: most dots only add rows, and their entries are no longer in the engine's
 // memory.
-func (w *pruneWork) collect(t *txn) (entries []logEntry, err error) {
-	p := t.s.partitions[w.partition]
-	wanted := t.peek(w.partition).base.Missing(w.stable).Intersect(p.vector)
+func (w *pruneWork) collect(eb *engineBatch) (entries []logEntry, err error) {
+	p := eb.s.partitions[w.partition]
+	wanted := eb.peek(w.partition).base.Missing(w.stable).Intersect(p.vector)
 	for _, replica := range wanted.Replicas() {
 		ending := p.ending.Max(replica)
 		for _, r := range wanted.Ranges(replica) {
 			if r.First <= ending {
-				if entries, err = w.read(t, entries, replica, causal.Range{First: r.First, Last: min(r.Last, ending)}); err != nil {
+				if entries, err = w.read(eb, entries, replica, causal.Range{First: r.First, Last: min(r.Last, ending)}); err != nil {
 					return nil, err
 				}
 			}
@@ -183,10 +183,10 @@ func (w *pruneWork) collect(t *txn) (entries []logEntry, err error) {
 }
 
 // read appends entries of the log, up to pruneChunk in all.
-func (w *pruneWork) read(t *txn, entries []logEntry, replica causal.Replica, r causal.Range) ([]logEntry, error) {
+func (w *pruneWork) read(eb *engineBatch, entries []logEntry, replica causal.Replica, r causal.Range) ([]logEntry, error) {
 	first := dotKey(w.partition, causal.Dot{Replica: replica, Seq: r.First})
 	var failed error
-	err := t.snapshot.Scan(first[:len(first)-8], first, false, func(key, value []byte) bool {
+	err := eb.snapshot.Scan(first[:len(first)-8], first, false, func(key, value []byte) bool {
 		_, dot, err := parseDotKey(key)
 		if failed = err; err != nil || dot.Seq > r.Last || len(entries) == pruneChunk {
 			return false

@@ -134,7 +134,7 @@ type Store struct {
 	room          *semaphore.Weighted
 	submitting    sync.RWMutex // read-locked while queueing; locked once, to refuse what is queued
 	keyFilter     keyFilter
-	spare         *txn // the previous transaction, whose memory the next one reuses
+	spare         *engineBatch // the previous engine batch, whose memory the next one reuses
 	outbox        *outbox
 	throttled     chan *delivery
 	acks          acks

@@ -46,24 +46,24 @@ func (s *Store) Follow(ctx context.Context) []uint64 {
 }
 
 // spread passes the changes of a commit to the caches, and then to the listener and to other nodes.
-func (s *Store) spread(t *txn) {
-	s.subscriber.Committed(t.stale, func(k store.Key) crdt.Row { return t.stage(k).row })
-	for _, c := range t.changes {
-		s.emit(t, c.Partition, c.Dot, c.Keys)
+func (s *Store) spread(eb *engineBatch) {
+	s.subscriber.Committed(eb.stale, func(k store.Key) crdt.Row { return eb.stage(k).row })
+	for _, c := range eb.changes {
+		s.emit(eb, c.Partition, c.Dot, c.Keys)
 	}
-	for i, k := range t.stale { // rows can change without a write in the log
-		if r := t.stage(k); !r.emitted {
-			s.emit(t, s.partitionOf(k.Slot), causal.Dot{}, t.stale[i:i+1])
+	for i, k := range eb.stale { // rows can change without a write in the log
+		if r := eb.stage(k); !r.emitted {
+			s.emit(eb, s.partitionOf(k.Slot), causal.Dot{}, eb.stale[i:i+1])
 		}
 	}
 }
 
 // emit adds an event for some rows to the change stream.
-func (s *Store) emit(t *txn, p store.Partition, dot causal.Dot, keys []store.Key) {
+func (s *Store) emit(eb *engineBatch, p store.Partition, dot causal.Dot, keys []store.Key) {
 	r := &s.record
 	r.Partition, r.Dot, r.Rows, r.Announced = p, dot, r.Rows[:0], r.Announced[:0]
 	for _, k := range keys {
-		row := t.stage(k)
+		row := eb.stage(k)
 		row.emitted = true
 		switch prefix, how := s.cfg.Publication(k); {
 		case row.unread: // the change is unfinished work of a previous owner

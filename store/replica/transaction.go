@@ -105,38 +105,38 @@ func (m batchRead[Q, A]) atCoordinator(ctx context.Context, qs []Q) ([]A, error)
 }
 
 // validate returns store.ErrConflict if a read of a transaction would have another result now.
-func (t *txn) validate(checks []transact.Check) error {
+func (eb *engineBatch) validate(checks []transact.Check) error {
 	if fault.SkipValidation.IsOn() {
 		return nil
 	}
 	for _, c := range checks {
-		switch holds, err := t.holds(c); {
+		switch holds, err := eb.holds(c); {
 		case err != nil:
 			return err
 		case !holds:
-			t.s.metrics.conflicts.Inc()
+			eb.s.metrics.conflicts.Inc()
 			return store.ErrConflict
 		}
 	}
 	return nil
 }
 
-func (t *txn) holds(c transact.Check) (bool, error) {
+func (eb *engineBatch) holds(c transact.Check) (bool, error) {
 	if c.Kind == store.ReadRow {
 		k := store.Key{Slot: c.Slot, Family: c.Family, Sort: c.Prefix}
-		r, err := t.read(k)
+		r, err := eb.read(k)
 		return transact.RowCheck(k, r.row) == c, err
 	}
 	// The snapshot lacks the writes that share this commit. Rather than merge them into the scan, count them as changes.
-	if slices.ContainsFunc(t.stale, func(k store.Key) bool {
+	if slices.ContainsFunc(eb.stale, func(k store.Key) bool {
 		return k.Slot == c.Slot && k.Family == c.Family && strings.HasPrefix(k.Sort, c.Prefix)
 	}) {
 		return false, nil
 	}
 	if c.Kind == store.ReadCount {
-		n, err := countRange(t.snapshot, c.Range)
+		n, err := countRange(eb.snapshot, c.Range)
 		return transact.CountCheck(c.Range, n) == c, err
 	}
-	found, err := scanRange(t.snapshot, c.Range)
+	found, err := scanRange(eb.snapshot, c.Range)
 	return transact.RangeCheck(c.Range, found) == c, err
 }

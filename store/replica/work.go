@@ -42,33 +42,33 @@ func newLocalWrite(p store.Partition, w store.Write, bytes int) *localWrite {
 
 func (w *localWrite) size() int64 { return w.bytes }
 
-func (w *localWrite) add(t *txn) error {
-	w.delta, w.err = w.change(t)
+func (w *localWrite) add(eb *engineBatch) error {
+	w.delta, w.err = w.change(eb)
 	switch {
 	case errors.Is(w.err, store.ErrExists), errors.Is(w.err, store.ErrNotFound), errors.Is(w.err, store.ErrConflict),
 		errors.Is(w.err, store.ErrUnavailable), errors.Is(w.err, wire.ErrNotServing):
 		return nil
 	case w.err == nil && w.asHint:
-		t.record(w.partition).hinted += w.bytes
+		eb.record(w.partition).hinted += w.bytes
 	}
 	return w.err
 }
 
 // change applies the write. It checks the copy again, since it may have been dropped while the
 // write was queued, along with the rows that the write's conditions depend on.
-func (w *localWrite) change(t *txn) (delta, error) {
+func (w *localWrite) change(eb *engineBatch) (delta, error) {
 	switch {
-	case !w.asHint && !t.s.serves(w.partition):
+	case !w.asHint && !eb.s.serves(w.partition):
 		return delta{}, wire.ErrNotServing
-	case t.peek(w.partition).dropping:
+	case eb.peek(w.partition).dropping:
 		return delta{}, store.ErrUnavailable
 	case w.restore != nil:
-		return t.restore(w.partition, *w.restore)
+		return eb.restore(w.partition, *w.restore)
 	}
-	if err := t.validate(w.checks); err != nil {
+	if err := eb.validate(w.checks); err != nil {
 		return delta{}, err
 	}
-	return t.coordinate(w)
+	return eb.coordinate(w)
 }
 
 func (w *localWrite) finish(err error) {
@@ -92,18 +92,18 @@ type remoteBatch struct {
 
 func (w *remoteBatch) size() int64 { return w.batch.bytes }
 
-func (w *remoteBatch) add(t *txn) error {
+func (w *remoteBatch) add(eb *engineBatch) error {
 	w.whole = true
 	for i := range w.batch.deltas {
 		d := &w.batch.deltas[i]
-		if !w.takes(t, d.partition) {
+		if !w.takes(eb, d.partition) {
 			w.whole = false
 			continue
 		}
-		if !t.s.clock.Observe(d.time) {
-			t.s.metrics.clockAhead.Inc()
+		if !eb.s.clock.Observe(d.time) {
+			eb.s.metrics.clockAhead.Inc()
 		}
-		if err := t.apply(d); err != nil {
+		if err := eb.apply(d); err != nil {
 			return err
 		}
 	}
@@ -111,27 +111,27 @@ func (w *remoteBatch) add(t *txn) error {
 }
 
 // takes reports whether this node stores deltas of the partition.
-func (w *remoteBatch) takes(t *txn, p store.Partition) bool {
-	if !w.hint || t.s.stores(p) {
-		return t.stores(p)
+func (w *remoteBatch) takes(eb *engineBatch, p store.Partition) bool {
+	if !w.hint || eb.s.stores(p) {
+		return eb.stores(p)
 	}
-	if t.peek(p).dropping {
+	if eb.peek(p).dropping {
 		return false
 	}
-	t.record(p).hinted += w.batch.bytes / int64(len(w.batch.deltas))
+	eb.record(p).hinted += w.batch.bytes / int64(len(w.batch.deltas))
 	return true
 }
 
 // parts returns one part per delta.
-func (w *remoteBatch) parts() []func(*txn) error {
-	var out []func(*txn) error
+func (w *remoteBatch) parts() []func(*engineBatch) error {
+	var out []func(*engineBatch) error
 	for i := range w.batch.deltas {
 		d := &w.batch.deltas[i]
-		out = append(out, func(t *txn) error {
-			if !w.takes(t, d.partition) {
+		out = append(out, func(eb *engineBatch) error {
+			if !w.takes(eb, d.partition) {
 				return nil
 			}
-			return t.apply(d)
+			return eb.apply(d)
 		})
 	}
 	return out
@@ -154,7 +154,7 @@ type page struct {
 	rows      []store.Entry
 	dots      []pageDot
 	bytes     int64
-	err       error // set if the page is rejected, even if the transaction succeeds
+	err       error // set if the page is rejected, even if the engine batch is committed
 	done      chan error
 }
 
@@ -172,22 +172,22 @@ func (d pageDot) inPage() []touched { return d.touched[d.skip : len(d.touched)-d
 
 func (pg *page) size() int64      { return pg.bytes }
 func (pg *page) finish(err error) { pg.done <- errors.Join(err, pg.err) }
-func (pg *page) add(t *txn) error {
-	if pg.err = nil; !t.stores(pg.partition) {
+func (pg *page) add(eb *engineBatch) error {
+	if pg.err = nil; !eb.stores(pg.partition) {
 		pg.err = errNotMine
 		return nil
 	}
-	return t.applyPage(pg)
+	return eb.applyPage(pg)
 }
 
 // parts returns one page per dot. A row may include the effects of dots in later parts:
 // rows may be ahead of the vector, never behind.
-func (pg *page) parts() []func(*txn) error {
+func (pg *page) parts() []func(*engineBatch) error {
 	rows := make(map[store.Key]store.Entry, len(pg.rows))
 	for _, e := range pg.rows {
 		rows[e.Key] = e
 	}
-	var out []func(*txn) error
+	var out []func(*engineBatch) error
 	for i, d := range pg.dots {
 		part := &page{partition: pg.partition, theirs: pg.theirs, dots: pg.dots[i : i+1]}
 		for _, r := range d.inPage() {
