@@ -52,6 +52,7 @@ type Request struct {
 	missed atomic.Bool
 	gaps   atomic.Uint64
 	began  atomic.Uint64
+	lags   atomic.Uint32 // a slot plus one
 
 	mu      sync.Mutex
 	session []written
@@ -97,6 +98,18 @@ func WithRequest(ctx context.Context, r *Request) context.Context {
 	return context.WithValue(ctx, requestKey{}, r)
 }
 
+// WithSession is like WithRequest for a new Request, which begins with a copy of ctx's session.
+func WithSession(ctx context.Context, next *Request) context.Context {
+	if r := RequestOf(ctx); r != nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		for _, w := range r.session {
+			next.session = append(next.session, written{w.partition, w.Need, false})
+		}
+	}
+	return WithRequest(ctx, next)
+}
+
 // RequestOf returns the context's Request, or nil.
 func RequestOf(ctx context.Context) *Request {
 	r, _ := ctx.Value(requestKey{}).(*Request)
@@ -112,6 +125,17 @@ func (r *Request) Miss() {
 
 // Missed reports whether Miss was called. Reads served by another node do not report misses.
 func (r *Request) Missed() bool { return r != nil && r.missed.Load() }
+
+// NoteLag records that an owner lacked a row of a slot that a majority has. The call's further reads
+// of that slot then behave as with PreferMajority.
+func (r *Request) NoteLag(slot Slot) {
+	if r != nil {
+		r.lags.Store(uint32(slot) + 1)
+	}
+}
+
+// Lags reports whether NoteLag was last called with a slot.
+func (r *Request) Lags(slot Slot) bool { return r != nil && r.lags.Load() == uint32(slot)+1 }
 
 // NoteGap records that a read reached no owner of a partition, or that a query did not cover all
 // partitions.

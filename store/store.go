@@ -140,6 +140,8 @@ type Write struct {
 	// Independent means that its order among other writes does not matter, as for rows under a new ID. The
 	// healthiest owner then takes it. It is ignored if the write is serial, or has a condition or reads to validate.
 	Independent bool `cbor:"-"`
+	// Wait overrides the Defaults of the families.
+	Wait Wait `cbor:"-"`
 }
 
 // MaxWrite is the maximum encoded size of a Write, in bytes.
@@ -154,8 +156,9 @@ type Receipt struct {
 	Flushed bool
 }
 
-// Rows is the replicated store as services use it, on any node. The Request in the
-// context sets the consistency and durability of a call, and package transact groups calls. Errors wrap those below.
+// Rows is the replicated store as services use it, on any node. The Request in the context and the
+// Defaults of the families set the consistency and durability of a call, and package transact groups calls.
+// Errors wrap those below.
 type Rows interface {
 	// Get returns a row, or ErrNotFound if it does not exist.
 	Get(ctx context.Context, k Key) (crdt.Row, error)
@@ -181,7 +184,7 @@ type Rows interface {
 	// Request. It sends one request to each coordinator involved. Unless urgent is set, replication
 	// may be delayed by tens of milliseconds to batch messages. It calls done, possibly
 	// concurrently, with the index and result of each write as soon as that is known, and returns
-	// after the last.
+	// after the last. The writes wait as with WaitCopies.
 	WriteMany(ctx context.Context, ws []Write, urgent bool, done func(int, error))
 }
 

@@ -115,7 +115,7 @@ const maxConcurrentReads = 16
 
 // one is like run, for a single query.
 func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
-	if qs := []Q{q}; !m.caches(ctx, qs) && !transact.Of(ctx).Covers(m.slot(q)) {
+	if qs := []Q{q}; !m.caches(ctx, qs) && !transact.Of(ctx).Covers(m.slot(q)) && !m.prefersMajority(ctx, qs) {
 		memo.Observe(ctx, qs, m.asRead)
 		p := m.s.partitionOf(m.slot(q))
 		as, err := m.at(m.s, ctx, p, wire.DemandOf(ctx, p), qs)
@@ -132,6 +132,11 @@ func (m batchRead[Q, A]) caches(ctx context.Context, qs []Q) bool {
 
 // run answers a batch.
 func (m batchRead[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
+	if m.prefersMajority(ctx, qs) {
+		if as, err := m.run(withQuorum(ctx), qs); !errors.Is(err, store.ErrUnavailable) {
+			return as, err
+		}
+	}
 	if t := transact.Of(ctx); t != nil {
 		return m.inTransaction(ctx, t, qs)
 	}

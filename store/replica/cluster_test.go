@@ -137,8 +137,8 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		Self: id, Engine: engine, Stages: stages, Found: found, Weight: 100, Edge: c.edges[id],
 		Transport: c.transport(net.Transport()), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
-		Indexed: c.indexed,
-		Public:  c.public,
+		Indexed: c.indexed, Defaults: defaults,
+		Public: c.public,
 		Stamp: func(k store.Key) uint64 {
 			if k.Family == unstamped {
 				return 0

@@ -19,7 +19,7 @@ func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 		return crdt.Row{}, err
 	}
 	if !rows[0].Exists() {
-		return crdt.Row{}, store.ErrNotFound
+		return s.confirmMiss(ctx, k)
 	}
 	return rows[0], nil
 }

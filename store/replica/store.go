@@ -59,6 +59,8 @@ type Config struct {
 	Admit func([]store.Mutation) ([]store.Mutation, error)
 	// Cached reports whether brief requests may read a family from the row cache. Nil means all.
 	Cached func(store.Family) bool
+	// Defaults returns how a family is read and written. Nil means the zero value for all.
+	Defaults func(store.Family) store.Defaults
 	// Publication says what the change stream carries of a row and, if it is only announced, under which
 	// key. Rows that are cached and not announced are always published. Nil means no others.
 	Publication func(store.Key) (store.Key, store.Publication)
@@ -212,6 +214,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Admit == nil {
 		c.Admit = func(ms []store.Mutation) ([]store.Mutation, error) { return ms, nil }
+	}
+	if c.Defaults == nil {
+		c.Defaults = func(store.Family) store.Defaults { return store.Defaults{} }
 	}
 	if c.Cached == nil {
 		c.Cached = func(store.Family) bool { return true }

@@ -38,6 +38,9 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	t, slot := transact.Of(ctx), w.Mutations[0].Key.Slot
 	w.Serial = w.Serial || t.Serial(slot)
 	return t.Commit(slot, func(checks []transact.Check) (store.Receipt, error) {
+		if s.waitsForAll(w) {
+			return writeToAll(ctx, func(ctx context.Context) (store.Receipt, error) { return s.write(ctx, p, w, checks, size) })
+		}
 		return s.write(ctx, p, w, checks, size)
 	})
 }

@@ -47,7 +47,7 @@ func (s *Store) WriteMany(ctx context.Context, ws []store.Write, urgent bool, do
 					continue
 				}
 				singles.Go(func() error {
-					w.Independent = true
+					w.Independent, w.Wait = true, store.WaitCopies
 					_, err := s.Write(ctx, w)
 					done(c.places[i], err)
 					return nil

@@ -334,7 +334,7 @@ func (s *Service) Forget(ctx context.Context, all []social.Post) error {
 		if len(ms) == 0 {
 			continue
 		}
-		if _, err := s.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
+		if _, err := s.rows.Write(ctx, store.Write{Mutations: ms, Wait: store.WaitCopies}); err != nil {
 			return fmt.Errorf("remove posts of %s: %w", some[0].Author, err)
 		}
 	}

@@ -1,5 +1,5 @@
-// Package consistency reads and writes with more owners than usual. It is for data of other partitions,
-// which a transaction cannot cover, and for repairs after a split.
+// Package consistency reads and writes with more owners than usual. It is for what neither a transaction nor
+// the store.Defaults of a family can decide: data of other partitions, and repairs after a split.
 package consistency
 
 import (
@@ -14,14 +14,14 @@ import (
 // Majority returns a context in which reads query a majority of owners and still see the writes of
 // ctx's session. It is only for reads: a write would not be added to the client's session.
 func Majority(ctx context.Context) context.Context {
-	return withSession(ctx, &store.Request{Consistency: store.Quorum})
+	return store.WithSession(ctx, &store.Request{Consistency: store.Quorum})
 }
 
 // Everyone is like Majority, but queries all owners. It is for data that another node has reported
 // and may have before a majority does, since consequences are derived as soon as one owner has a
 // write.
 func Everyone(ctx context.Context) context.Context {
-	return withSession(ctx, &store.Request{Consistency: store.Everyone})
+	return store.WithSession(ctx, &store.Request{Consistency: store.Everyone})
 }
 
 // Brief returns a context in which reads may use the cached rows of other nodes, and still see the
@@ -30,16 +30,7 @@ func Brief(ctx context.Context) context.Context {
 	if store.RequestOf(ctx).AllowsSubscriptions() {
 		return ctx
 	}
-	return withSession(ctx, &store.Request{Brief: true})
-}
-
-func withSession(ctx context.Context, next *store.Request) context.Context {
-	if r := store.RequestOf(ctx); r != nil {
-		if err := next.Resume(r.Token()); err != nil {
-			return ctx // a Request's own token is well formed
-		}
-	}
-	return store.WithRequest(ctx, next)
+	return store.WithSession(ctx, &store.Request{Brief: true})
 }
 
 // Confirm calls read, and retries with a majority if it returns NotFound: a write that was just
@@ -57,26 +48,11 @@ func Confirm[T any](ctx context.Context, read func(context.Context) (T, error)) 
 	return confirmed, again
 }
 
-// WriteEverywhere returns once all reachable owners have the write. From then on, none of
-// them serves data that it deletes or accepts a token that it revokes. The error is
-// store.ErrDurability only if there are fewer copies than the client asked for.
+// WriteEverywhere makes a write with store.WaitAll. It is for mutations that their family cannot
+// select, because other actions make the same ones and need not wait.
 func WriteEverywhere(ctx context.Context, rows store.Rows, w store.Write) error {
-	asked := store.RequestOf(ctx)
-	all := &store.Request{Durability: store.All, ID: asked.Name()}
-	wanted := store.Default
-	if asked != nil {
-		wanted, all.OnCommit = asked.Durability, asked.OnCommit
-		if err := all.Resume(asked.Token()); err != nil {
-			return err
-		}
-	}
-	receipt, err := rows.Write(store.WithRequest(ctx, all), w)
-	if errors.Is(err, store.ErrDurability) && wanted != store.All && receipt.Copies >= wanted {
-		err = nil
-	}
-	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
-		asked.Record(receipt)
-	}
+	w.Wait = store.WaitAll
+	_, err := rows.Write(ctx, w)
 	return err
 }
 
@@ -93,4 +69,25 @@ func Latest[T any](ctx context.Context, read func(context.Context) (T, error)) (
 // GetConfirmed reads rows from a majority or, if no majority is reachable, from one owner.
 func GetConfirmed(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row, error) {
 	return Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return rows.GetMany(ctx, keys) })
+}
+
+// Reader makes every read as Latest does, for code that needs no other kind.
+type Reader struct{ rows store.Rows }
+
+// LatestOf returns a Reader of rows.
+func LatestOf(rows store.Rows) Reader { return Reader{rows} }
+
+// Get is like store.Rows.Get.
+func (r Reader) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
+	return Latest(ctx, func(ctx context.Context) (crdt.Row, error) { return r.rows.Get(ctx, k) })
+}
+
+// GetMany is like store.Rows.GetMany.
+func (r Reader) GetMany(ctx context.Context, keys ...store.Key) ([]crdt.Row, error) {
+	return GetConfirmed(ctx, r.rows, keys...)
+}
+
+// Scan is like store.Rows.Scan.
+func (r Reader) Scan(ctx context.Context, in store.Range) ([]store.Entry, error) {
+	return Latest(ctx, func(ctx context.Context) ([]store.Entry, error) { return r.rows.Scan(ctx, in) })
 }

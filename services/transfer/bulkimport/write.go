@@ -124,7 +124,7 @@ func Size(m store.Mutation) int {
 // writeTogether writes actions of one partition. If a row already exists, it finds the responsible
 // action by bisection. An action that is too large for one write is written in parts, in order.
 func (s *Service) writeTogether(ctx context.Context, actions []*action) error {
-	w := store.Write{Serial: true}
+	w := store.Write{Serial: true, Wait: store.WaitCopies}
 	for _, a := range actions {
 		w.Mutations = append(w.Mutations, a.mutations...)
 	}

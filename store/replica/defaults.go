@@ -1,0 +1,64 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"grapevine/crdt"
+	"grapevine/store"
+)
+
+// waitsForAll reports whether a write must reach all reachable owners and caches before it returns.
+func (s *Store) waitsForAll(w store.Write) bool {
+	if w.Wait != 0 {
+		return w.Wait == store.WaitAll
+	}
+	return slices.ContainsFunc(w.Mutations, func(m store.Mutation) bool { return s.cfg.Defaults(m.Key.Family).Sync.Selects(m) })
+}
+
+// writeToAll makes a write with the durability All, and judges the result by the durability that ctx asks for.
+func writeToAll(ctx context.Context, write func(context.Context) (store.Receipt, error)) (store.Receipt, error) {
+	asked := store.RequestOf(ctx)
+	all, wanted := &store.Request{Durability: store.All, ID: asked.Name()}, store.Default
+	if asked != nil {
+		wanted, all.OnCommit = asked.Durability, asked.OnCommit
+	}
+	receipt, err := write(store.WithSession(ctx, all))
+	if errors.Is(err, store.ErrDurability) && wanted != store.All && receipt.Copies >= wanted {
+		err = nil
+	}
+	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
+		asked.Record(receipt)
+	}
+	return receipt, err
+}
+
+func withQuorum(ctx context.Context) context.Context {
+	return store.WithSession(ctx, &store.Request{Consistency: store.Quorum})
+}
+
+// prefersMajority reports whether a batch should ask a majority although its request does not.
+func (m batchRead[Q, A]) prefersMajority(ctx context.Context, qs []Q) bool {
+	r := store.RequestOf(ctx)
+	return r.AllowsStale() && slices.ContainsFunc(qs, func(q Q) bool {
+		read := m.asRead(q)
+		return m.s.cfg.Defaults(read.Family).Reads == store.PreferMajority || r.Lags(read.Slot)
+	})
+}
+
+// confirmMiss returns the result of a Get that has not found its row.
+func (s *Store) confirmMiss(ctx context.Context, k store.Key) (crdt.Row, error) {
+	r := store.RequestOf(ctx)
+	if s.cfg.Defaults(k.Family).Reads != store.ConfirmMiss || !r.AllowsStale() {
+		return crdt.Row{}, store.ErrNotFound
+	}
+	row, err := s.Get(withQuorum(ctx), k)
+	switch {
+	case err == nil:
+		r.NoteLag(k.Slot) // the rows that belong to this one are likely to be missing too
+	case errors.Is(err, store.ErrUnavailable):
+		err = store.ErrNotFound
+	}
+	return row, err
+}
