@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"grapevine/services/accounts/users"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -25,7 +24,7 @@ const checkedAtOnce = 1000
 // applyRules applies the rules for domains to the accounts after an id, and queues a job for the rest.
 // The daily sweep catches those that it misses because their owners are unreachable.
 func (c community) applyRules(ctx context.Context, after string) error {
-	if err := c.cfg.Rules.Refresh(consistency.Everyone(ctx)); err != nil {
+	if err := c.cfg.Rules.Refresh(ctx); err != nil {
 		return err
 	}
 	c = c.with(c.cfg.Rules.KnownFederation())
@@ -84,9 +83,8 @@ func (c community) purge(ctx context.Context, a account) error {
 
 // endBlockedFollows ends the follows and requests between a member and the domains that the member blocks.
 func (c community) endBlockedFollows(ctx context.Context, member string) error {
-	everyone := consistency.Everyone(ctx)
 	end := func(page []store.Entry) error {
-		blocked, err := c.graph.DomainBlocked(everyone, member, schema.Others(page))
+		blocked, err := c.graph.DomainBlocked(ctx, member, schema.Others(page))
 		if err != nil {
 			return err
 		}
@@ -94,7 +92,7 @@ func (c community) endBlockedFollows(ctx context.Context, member string) error {
 	}
 	var err error
 	for _, f := range []store.Family{schema.FamilyApplicant, schema.FamilyFollower, schema.FamilyApplied, schema.FamilyFollowing} {
-		err = errors.Join(err, c.pages(everyone, schema.RemoteAccounts(f, member, "", chunk), end))
+		err = errors.Join(err, c.pages(ctx, schema.RemoteAccounts(f, member, "", chunk), end))
 	}
 	return err
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -149,7 +148,7 @@ func isPartOfProfile(f store.Family) bool {
 
 // expireAccount removes an account if it has expired. It runs as the account's job, so none of its activities does meanwhile.
 func (c community) expireAccount(ctx context.Context, id string) error {
-	ms, err := c.accountRemoval(consistency.Everyone(ctx), id)
+	ms, err := c.accountRemoval(ctx, id)
 	if err != nil || ms == nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/social"
 )
 
@@ -60,7 +59,7 @@ func (c community) addGroup(ctx context.Context, d doc, p social.Post) error {
 
 // sendToGroup sends a member's post to a group whose server did not answer at first.
 func (c community) sendToGroup(ctx context.Context, j job) error {
-	p, err := c.posts.Inspect(consistency.Everyone(ctx), j.Subject)
+	p, err := c.posts.Inspect(ctx, j.Subject)
 	if err != nil {
 		return err
 	}

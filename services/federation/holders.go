@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -51,7 +50,7 @@ func (c community) eachSent(ctx context.Context, r store.Range, visit func(store
 // formerFollowers returns the servers on which an account has stopped following a member since a post was
 // made: the inbox of each, and that account.
 func (c community) formerFollowers(ctx context.Context, member, post string) (inboxes, accounts []string, _ error) {
-	err := c.eachSent(consistency.Everyone(ctx), schema.FormerFollowers(member, chunk), func(e store.Entry, s sent) error {
+	err := c.eachSent(ctx, schema.FormerFollowers(member, chunk), func(e store.Entry, s sent) error {
 		if post <= s.ID || !e.Row.Time().Time().Before(social.TimeOf(post)) {
 			inboxes, accounts = append(inboxes, s.Inbox), append(accounts, s.To...)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/services/accounts/users"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -67,8 +68,16 @@ func (s *Service) routeJob(ctx context.Context, j job) (delivery.Route, error) {
 	return route, nil
 }
 
+// actsOnOwnRows reports whether a job acts on the community's rows, rather than on what another server has sent.
+func actsOnOwnRows(j job) bool {
+	return !social.IsRemote(j.Actor) || j.Kind == schema.MoveFollowers || j.Kind == schema.AnswerFollow || j.Kind == schema.ExpireAccount
+}
+
 // work makes an attempt at a job.
 func (c community) work(ctx context.Context, j job, a attempt) error {
+	if actsOnOwnRows(j) { // fan-out may have added it before a majority had the change
+		ctx = consistency.Everyone(ctx)
+	}
 	switch {
 	case j.Kind == schema.ApplyRules:
 		return c.applyRules(ctx, j.Subject)

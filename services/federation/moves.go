@@ -140,7 +140,7 @@ func (c community) checkMove(ctx context.Context, old social.User, uri string) (
 
 // sendMove tells the servers of a member's followers of the move, unless it was cancelled.
 func (c community) sendMove(ctx context.Context, j job, a attempt) error {
-	found, err := c.users.GetMany(consistency.Everyone(ctx), []string{j.Actor, j.Subject})
+	found, err := c.users.GetMany(ctx, []string{j.Actor, j.Subject})
 	if err != nil || len(found) < 2 || found[0].MovedTo != j.Subject {
 		return err
 	}
@@ -186,12 +186,11 @@ func (c community) noteMove(ctx context.Context, a account, movedTo string) erro
 
 // moveFollowers gives the members' blocks, mutes, notes, lists and follows of one account to another.
 func (c community) moveFollowers(ctx context.Context, from, to string) error {
-	everyone := consistency.Everyone(ctx)
 	var err error
 	for _, f := range []store.Family{
 		schema.FamilyBlockedBy, schema.FamilyMutedBy, schema.FamilyNotedBy, schema.FamilyListed, schema.FamilyApplicant, schema.FamilyFollower,
 	} {
-		err = cmp.Or(err, c.pages(everyone, schema.Of(f, from, "", false, chunk), func(page []store.Entry) error {
+		err = cmp.Or(err, c.pages(ctx, schema.Of(f, from, "", false, chunk), func(page []store.Entry) error {
 			for _, e := range page {
 				source, _, _ := schema.Pair(e.Key)
 				if member := schema.First(source); isMember(member) && member != to {

@@ -9,7 +9,7 @@ import (
 )
 
 // A member's job reads the rows as they are now, and queues the deliveries that make other servers agree
-// with them. It reads from all owners, because fan-out may have added it before a majority had the change.
+// with them. Its context reads from all owners.
 
 // send makes an attempt at a member's job.
 func (c community) send(ctx context.Context, j job, a attempt) error {

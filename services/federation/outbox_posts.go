@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -17,7 +16,7 @@ import (
 
 // sendPost sends a new post or repost, or the current version of a post.
 func (c community) sendPost(ctx context.Context, j job) error {
-	p, err := c.posts.Inspect(consistency.Everyone(ctx), j.Subject)
+	p, err := c.posts.Inspect(ctx, j.Subject)
 	switch {
 	case isRefusal(err) && j.Kind == schema.SendPost:
 		return c.undo(ctx, j) // if it was a repost
@@ -94,7 +93,7 @@ func (c community) sendMentions(ctx context.Context, j job, a attempt) error {
 	if err := c.posts.AddMentions(ctx, j.Subject, found); err != nil {
 		return err
 	}
-	p, err := c.posts.Inspect(consistency.Everyone(ctx), j.Subject)
+	p, err := c.posts.Inspect(ctx, j.Subject)
 	if err == nil && len(rest.To) == 0 {
 		err = c.relayPost(ctx, p, false)
 	}
@@ -198,7 +197,7 @@ func (c community) sendVote(ctx context.Context, j job) error {
 	if err != nil || p.Poll == nil {
 		return err
 	}
-	rows, err := c.rows.GetMany(consistency.Everyone(ctx), []store.Key{schema.Vote(p.ID, j.Actor)})
+	rows, err := c.rows.GetMany(ctx, []store.Key{schema.Vote(p.ID, j.Actor)})
 	if err != nil {
 		return fmt.Errorf("read a vote on post %s: %w", p.ID, err)
 	}

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -16,7 +15,7 @@ import (
 
 // sendPin adds a post to the member's featured collection on the followers' servers, or removes it.
 func (c community) sendPin(ctx context.Context, j job, a attempt) error {
-	p, err := c.posts.Inspect(consistency.Everyone(ctx), j.Subject)
+	p, err := c.posts.Inspect(ctx, j.Subject)
 	if err != nil || p.LocalOnly || !p.Visibility.Open() {
 		return err
 	}
@@ -32,7 +31,7 @@ func (c community) sendPin(ctx context.Context, j job, a attempt) error {
 // sendProfile sends a member's profile, unless it is the one that was sent last. A change of its limits goes to
 // every server that has something of the member.
 func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
-	u, err := c.publicUser(consistency.Everyone(ctx), j.Actor)
+	u, err := c.publicUser(ctx, j.Actor)
 	if err != nil {
 		return err
 	}

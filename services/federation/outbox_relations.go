@@ -18,7 +18,7 @@ import (
 
 // since returns when a row was put, or 0 if it does not exist.
 func (c community) since(ctx context.Context, k store.Key) (hlc.Timestamp, error) {
-	rows, err := c.rows.GetMany(consistency.Everyone(ctx), []store.Key{k})
+	rows, err := c.rows.GetMany(ctx, []store.Key{k})
 	if err != nil || !rows[0].Exists() {
 		return 0, err
 	}

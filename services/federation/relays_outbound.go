@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -47,7 +46,7 @@ func (c community) relayPost(ctx context.Context, p social.Post, isUpdate bool) 
 	if len(c.Federation.Relays()) == 0 || p.Visibility != social.Public || p.LocalOnly {
 		return nil
 	}
-	author, _, err := c.users.Inspect(consistency.Everyone(ctx), p.Author)
+	author, _, err := c.users.Inspect(ctx, p.Author)
 	switch {
 	case err != nil || author.Standing == social.Silenced:
 		return unlessRefused(err)

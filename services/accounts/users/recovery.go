@@ -193,7 +193,7 @@ func (s *Service) AskForReset(ctx context.Context, username, address string) (er
 
 // ResetMessages returns the e-mails for an AskForReset request, with new codes.
 func (s *Service) ResetMessages(ctx context.Context, username, address string) (messages []social.MailMessage, _ error) {
-	accounts, err := s.addressees(consistency.Everyone(ctx), username, address)
+	accounts, err := s.addressees(ctx, username, address)
 	for _, a := range accounts {
 		if schema.ResetAddress(a.credential) != "" && (address == "" || strings.EqualFold(a.Email, address)) {
 			code := s.resetCode(a, purposeReset, mailedLife)
@@ -210,6 +210,7 @@ func (s *Service) ResetMessages(ctx context.Context, username, address string) (
 
 // addressees returns the account with a username or, without one, those that have had an address.
 func (s *Service) addressees(ctx context.Context, username, address string) (found []account, _ error) {
+	ctx = consistency.Everyone(ctx) // the index of addresses is derived, so only one owner may have it yet
 	if address == "" {
 		a, err := s.account(ctx, username)
 		return []account{a}, err
@@ -240,7 +241,7 @@ func (s *Service) usernames(ctx context.Context, entered string) (names []string
 		return []string{entered}, nil
 	}
 	for _, indexed := range []string{address, unconfirmed(address)} {
-		accounts, err := s.addressees(consistency.Everyone(ctx), "", indexed)
+		accounts, err := s.addressees(ctx, "", indexed)
 		if err != nil {
 			return nil, err
 		}

@@ -30,7 +30,7 @@ func (d *derivation) deliverDirect(ctx context.Context, author, id string, liste
 		}
 		entry := present(schema.Direct(reader, id), false)
 		if exists {
-			if entry, err = d.newDirect(reader, id, author, readers, listed); err != nil {
+			if entry, err = d.screen().newDirect(reader, id, author, readers, listed); err != nil {
 				return err
 			}
 		}

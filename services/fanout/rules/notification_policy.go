@@ -16,12 +16,20 @@ import (
 // stored in its row. So a change of policy affects only later notifications. One that is dropped is
 // stored as dismissed, which keeps it from being derived again under another policy.
 
+// screening is a derivation that decides such an outcome. Nothing corrects that later, so its rows are those of a majority.
+type screening struct {
+	*derivation
+	rows consistency.Reader
+}
+
+func (d *derivation) screen() screening { return screening{d, consistency.LatestOf(d.rows)} }
+
 // addNotification adds a new notification, with the outcome of the user's policy.
 func (d *derivation) addNotification(ctx context.Context, user string, n schema.StoredNotification, cause schema.Cause, p social.NotificationPolicy) error {
-	flags, err := d.applyPolicy(user, n, cause, p)
+	flags, err := d.screen().applyPolicy(user, n, cause, p)
 	if err == nil && isAddressing(n.Kind) && social.IsRemote(n.Actor) {
 		var more []uint8
-		more, err = d.screenStranger(ctx, user, n, cause.At.Time())
+		more, err = d.screen().screenStranger(ctx, user, n, cause.At.Time())
 		flags = append(flags, more...)
 	}
 	if err != nil {
@@ -41,7 +49,7 @@ func isAddressing(kind social.NotificationKind) bool {
 }
 
 // applyPolicy returns the flags that the user's policy sets on a notification.
-func (d *derivation) applyPolicy(user string, n schema.StoredNotification, cause schema.Cause, p social.NotificationPolicy) (flags []uint8, _ error) {
+func (d screening) applyPolicy(user string, n schema.StoredNotification, cause schema.Cause, p social.NotificationPolicy) (flags []uint8, _ error) {
 	if p == social.DefaultNotificationPolicy() || social.NotificationInfo(n.Kind).Solicited {
 		return nil, nil
 	}
@@ -63,9 +71,9 @@ func (d *derivation) applyPolicy(user string, n schema.StoredNotification, cause
 
 // newDirect returns the mutation that lists a direct post for a recipient. The row says from the start
 // whether the recipient's policy keeps it out of the conversations, since streams send it at once.
-func (d *derivation) newDirect(user, id, author string, readers []string, listed crdt.Row) (store.Mutation, error) {
+func (d screening) newDirect(user, id, author string, readers []string, listed crdt.Row) (store.Mutation, error) {
 	put := schema.NewDirect(user, id, author, readers)
-	rows, err := consistency.GetConfirmed(d.reads, d.rows, schema.NotificationPolicy(user), put.Key)
+	rows, err := d.rows.GetMany(d.reads, schema.NotificationPolicy(user), put.Key)
 	if err != nil {
 		return put, err
 	}
@@ -113,8 +121,8 @@ func (s sender) actions(p social.NotificationPolicy) (all []social.PolicyAction)
 }
 
 // senderOf describes the actor of a notification at a time.
-func (d *derivation) senderOf(user string, n schema.StoredNotification, at time.Time) (s sender, _ error) {
-	rows, err := consistency.GetConfirmed(d.reads, d.rows,
+func (d screening) senderOf(user string, n schema.StoredNotification, at time.Time) (s sender, _ error) {
+	rows, err := d.rows.GetMany(d.reads,
 		schema.User(n.Actor), schema.AcceptedSender(user, n.Actor), schema.Following(user, n.Actor), schema.Follower(user, n.Actor))
 	if err != nil {
 		return s, err
@@ -137,8 +145,8 @@ func (d *derivation) senderOf(user string, n schema.StoredNotification, at time.
 
 // describeDirect completes a sender if the post of its notification is direct. The row of a direct post
 // is written before the cause of its notification, so it has arrived.
-func (d *derivation) describeDirect(s *sender, user string, n schema.StoredNotification, cause schema.Cause) error {
-	rows, err := consistency.GetConfirmed(d.reads, d.rows, schema.Direct(user, n.Post))
+func (d screening) describeDirect(s *sender, user string, n schema.StoredNotification, cause schema.Cause) error {
+	rows, err := d.rows.GetMany(d.reads, schema.Direct(user, n.Post))
 	if err != nil || !rows[0].Exists() {
 		return err
 	}
@@ -151,10 +159,8 @@ func (d *derivation) describeDirect(s *sender, user string, n schema.StoredNotif
 
 // wroteIn reports whether a user's recent direct posts include the parent of a direct reply, or one
 // in its conversation.
-func (d *derivation) wroteIn(user, conversation, parent string) (bool, error) {
-	recent, err := consistency.Latest(d.reads, func(ctx context.Context) ([]store.Entry, error) {
-		return d.rows.Scan(ctx, schema.Of(schema.FamilyDirect, user, "", true, pageRows))
-	})
+func (d screening) wroteIn(user, conversation, parent string) (bool, error) {
+	recent, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyDirect, user, "", true, pageRows))
 	return slices.ContainsFunc(recent, func(e store.Entry) bool {
 		post, err := schema.DecodeDirect(e.Row)
 		return err == nil && post.By == user && (post.Conversation == conversation || schema.Other(e.Key) == parent)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -23,8 +22,8 @@ const (
 
 // screenStranger returns the flags of a mention, reply or quote by a remote account. If that makes a wave, it
 // also filters the earlier notifications of the wave.
-func (d *derivation) screenStranger(ctx context.Context, user string, n schema.StoredNotification, at time.Time) (flags []uint8, _ error) {
-	rows, err := consistency.GetConfirmed(d.reads, d.rows, schema.User(n.Actor), schema.Post(n.Post), schema.Following(user, n.Actor), schema.AcceptedSender(user, n.Actor))
+func (d screening) screenStranger(ctx context.Context, user string, n schema.StoredNotification, at time.Time) (flags []uint8, _ error) {
+	rows, err := d.rows.GetMany(d.reads, schema.User(n.Actor), schema.Post(n.Post), schema.Following(user, n.Actor), schema.AcceptedSender(user, n.Actor))
 	if err != nil || !rows[1].Exists() || rows[2].Exists() || rows[3].Exists() {
 		return nil, err
 	}
@@ -54,14 +53,12 @@ func (d *derivation) screenStranger(ctx context.Context, user string, n schema.S
 }
 
 // recentStrangers returns a user's notifications from strangers within waveSpan, and their actors.
-func (d *derivation) recentStrangers(ctx context.Context, user string, at time.Time) (_ []store.Entry, actors map[string]bool, _ error) {
+func (d screening) recentStrangers(ctx context.Context, user string, at time.Time) (_ []store.Entry, actors map[string]bool, _ error) {
 	actors = map[string]bool{}
 	if err := d.flush(ctx); err != nil { // it may have gathered some
 		return nil, actors, err
 	}
-	recent, err := consistency.Latest(d.reads, func(ctx context.Context) ([]store.Entry, error) {
-		return d.rows.Scan(ctx, schema.Of(schema.FamilyNotification, user, "", true, pageRows))
-	})
+	recent, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyNotification, user, "", true, pageRows))
 	return slices.DeleteFunc(recent, func(e store.Entry) bool {
 		n, malformed := schema.DecodeNotification(e.Row)
 		if malformed != nil || !schema.IsSet(e.Row, schema.FieldStranger) || at.Sub(social.TimeOf(schema.Other(e.Key))) > waveSpan {

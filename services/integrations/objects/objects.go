@@ -7,7 +7,6 @@ import (
 	"context"
 	"time"
 
-	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/secrets"
@@ -34,7 +33,7 @@ type Config struct {
 // Service stores objects. It is safe for concurrent use.
 type Service struct {
 	cfg  Config
-	rows quorumRows
+	rows consistency.Reader // S3 clients expect to see each other's writes at once, on any node
 }
 
 // New returns the service.
@@ -42,24 +41,5 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &Service{cfg, quorumRows{cfg.Rows}}
-}
-
-// quorumRows reads from a quorum of the owners, since object store clients expect to see other
-// clients' writes immediately, on any node. Without a quorum, it reads from the reachable owners.
-type quorumRows struct{ store.Rows }
-
-// Get implements store.Rows.
-func (n quorumRows) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
-	return consistency.Latest(ctx, func(ctx context.Context) (crdt.Row, error) { return n.Rows.Get(ctx, k) })
-}
-
-// GetMany implements store.Rows.
-func (n quorumRows) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
-	return consistency.Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return n.Rows.GetMany(ctx, ks) })
-}
-
-// Scan implements store.Rows.
-func (n quorumRows) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
-	return consistency.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) { return n.Rows.Scan(ctx, r) })
+	return &Service{cfg, consistency.LatestOf(cfg.Rows)}
 }

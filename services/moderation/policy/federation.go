@@ -161,11 +161,12 @@ func (s *Service) readDomains(ctx context.Context, version string) (domains, err
 	if version == "" {
 		return domains{}, nil
 	}
-	all, err := s.DomainRules(consistency.Everyone(ctx)) // the owner that had the version has them too
+	ctx = consistency.Everyone(ctx) // the owner that had the version has them too
+	all, err := s.DomainRules(ctx)
 	if err != nil {
 		return domains{}, err
 	}
-	relays, err := s.Relays(consistency.Everyone(ctx))
+	relays, err := s.Relays(ctx)
 	return Federation{domains: domains{version: version, relays: relays}}.With(all...).domains, err
 }
 

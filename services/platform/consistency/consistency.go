@@ -12,7 +12,7 @@ import (
 )
 
 // Majority returns a context in which reads query a majority of owners and still see the writes of
-// ctx's session. It is only for reads: a write would not be added to the client's session.
+// ctx's session. It is for reads and background work: a write would not be added to a client's session.
 func Majority(ctx context.Context) context.Context {
 	return store.WithSession(ctx, &store.Request{Consistency: store.Quorum})
 }
