@@ -101,7 +101,7 @@ const (
 	MaxKeyword     = 512
 )
 
-// Limits per account. Concurrent requests can exceed them.
+// Limits per account.
 const (
 	MaxContentFilters = 200
 	MaxFilterEntries  = 1000 // keywords and posts of all filters together

@@ -124,7 +124,7 @@ const (
 	MailQueue          = BuiltinQueuePrefix + "mail" // belongs to Operators, so no account sees it
 )
 
-// Limits of jobs. Concurrent requests can exceed the limits on counts.
+// Limits of jobs. MaxWaitingJobs is approximate, because each node counts a queue only now and then.
 const (
 	MaxQueues          = 100 // of an account
 	MaxQueueName       = 64

@@ -47,7 +47,7 @@ type ListPatch struct {
 	Exclusive     *bool          `json:"exclusive,omitempty"`
 }
 
-// Limits of lists. Concurrent requests can exceed the limits on counts.
+// Limits of lists.
 const (
 	MaxListTitle   = 256 // characters
 	MaxLists       = 100 // of an account

@@ -106,7 +106,7 @@ type WebhookDelivery struct {
 	FinishedAt    *time.Time `json:"finished_at,omitempty"`
 }
 
-// Limits of webhooks. Concurrent requests can exceed the limit on their number.
+// Limits of webhooks.
 const (
 	MaxWebhooks           = 10     // of an account
 	MaxWebhookEvents      = 32     // of a webhook

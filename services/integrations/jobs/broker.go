@@ -136,7 +136,7 @@ func (b *Broker) changed(q *queue) {
 		}
 	}
 	k := schema.Queue(q.user, q.name)
-	if len(q.levels) == 0 && len(q.workers) == 0 && q.leased == 0 && !q.paused && b.queues[k] == q {
+	if len(q.levels) == 0 && len(q.workers) == 0 && q.leased+q.granting == 0 && !q.paused && b.queues[k] == q {
 		delete(b.queues, k)
 		delete(b.awaited, q)
 	}

@@ -28,6 +28,7 @@ type fixture struct {
 	who        social.Identity
 	service    *jobs.Service
 	writeDelay atomic.Int64 // see slowWrite
+	writeWait  atomic.Int64
 
 	mu     sync.Mutex
 	passed time.Duration // how far the clocks were advanced
@@ -39,9 +40,11 @@ type fixture struct {
 type slowWrite struct {
 	store.Rows
 	next *atomic.Int64 // the delay
+	wait *atomic.Int64 // how long each write takes to reach the store
 }
 
 func (l slowWrite) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
+	time.Sleep(time.Duration(l.wait.Load()))
 	defer time.Sleep(time.Duration(l.next.Swap(0)))
 	return l.Rows.Write(ctx, w)
 }
@@ -106,7 +109,7 @@ func (w *fixture) lead(node string) {
 // start starts a node, until stop is called.
 func (w *fixture) start(name string) (stop func()) {
 	b := jobs.NewBroker(jobs.BrokerConfig{
-		Log: w.rows, Rows: slowWrite{w.rows, &w.writeDelay}, Now: w.now, Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
+		Log: w.rows, Rows: slowWrite{w.rows, &w.writeDelay, &w.writeWait}, Now: w.now, Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
 		Leads: func(store.Partition) bool {
 			w.mu.Lock()
 			defer w.mu.Unlock()

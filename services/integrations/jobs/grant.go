@@ -54,6 +54,7 @@ func (b *Broker) lease(ctx context.Context, r leaseRequest) (leaseReply, error) 
 		}
 		if len(taken) > 0 {
 			reply, err := b.grant(ctx, r, taken)
+			b.countLeases(r, len(taken), reply.Jobs)
 			if err != nil || len(reply.Jobs) > 0 {
 				return reply, err
 			}
@@ -87,6 +88,7 @@ func (b *Broker) take(r leaseRequest) (taken []schema.JobPlace, arrived chan str
 	}
 	q := b.queue(r.User, r.Queue)
 	taken = q.take(r.Max, b.cfg.Now())
+	q.granting += len(taken)
 	for _, k := range placesOf(r, taken) {
 		b.inFlight[k] = false
 	}
@@ -106,6 +108,29 @@ func (b *Broker) take(r leaseRequest) (taken []schema.JobPlace, arrived chan str
 		b.wakeLoop() // the loop may have to wake it for a delayed job
 	}
 	return nil, arrived, reading
+}
+
+// countLeases replaces the room that take has reserved by the leases that were given. The change log
+// reports them too, but other workers could pass the queue's limit until then.
+func (b *Broker) countLeases(r leaseRequest, reserved int, given []leasedJob) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	q := b.queues[schema.Queue(r.User, r.Queue)]
+	if q == nil {
+		return
+	}
+	wasFull := q.room(1) == 0
+	q.granting = max(q.granting-reserved, 0) // the queue may have been dropped and loaded again
+	for _, j := range given {
+		place := schema.JobPlace{State: social.JobLeased, Job: j.ID, Lease: j.Lease}
+		if b.leases.set(place.Key(r.User, r.Queue), time.UnixMilli(j.Until).Add(grace)) {
+			q.leased++
+		}
+	}
+	if wasFull {
+		q.wake(b.cfg.Now())
+	}
+	b.changed(q)
 }
 
 // leave unregisters a waiting worker. If it was woken for a job, another worker gets that job.

@@ -40,6 +40,39 @@ func TestWaitingWorkerGetsJobAtOnceAndCompletesIt(t *testing.T) {
 	})
 }
 
+func TestConcurrentWorkersStayWithinTheLimitOnLeases(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
+		const workers, each = 4, social.MaxJobsLeased
+		add := func() {
+			_, err := w.service.AddBatch(t.Context(), w.who, "q", "", numbered(each))
+			w.must(err)
+		}
+		for range social.MaxLeasedJobs/each - 1 {
+			add()
+			w.lease(each, time.Second)
+		}
+		for range workers {
+			add()
+		}
+		synctest.Wait()
+		w.writeWait.Store(int64(time.Millisecond))
+		got := make([][]social.LeasedJob, workers)
+		var all sync.WaitGroup
+		for i := range got {
+			all.Go(func() { got[i] = w.lease(each, time.Second) })
+		}
+		all.Wait()
+		leased := slices.Concat(got...)
+		if len(leased) != each {
+			t.Fatalf("%d jobs were leased with room for %d", len(leased), each)
+		}
+		w.finish(leased[:1])
+		if n := len(w.lease(each, time.Second)); n != 1 {
+			t.Errorf("%d jobs were leased after one had finished", n)
+		}
+	})
+}
+
 func TestJobsAreLeasedByPriorityThenDueTime(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *fixture) {
 		urgent := func(n int) func(*social.NewJob) { return func(j *social.NewJob) { j.Priority = n } }

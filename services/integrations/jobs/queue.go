@@ -23,6 +23,7 @@ type queue struct {
 	workers    []chan struct{}
 	asked      bool // a worker is waiting to learn whether there are jobs
 	leased     int
+	granting   int // jobs that were taken, and whose leases are being written
 	paused     bool
 }
 
@@ -84,7 +85,7 @@ func (q *queue) room(most int) int {
 	if q.paused {
 		return 0
 	}
-	return max(min(most, social.MaxLeasedJobs-q.leased), 0)
+	return max(min(most, social.MaxLeasedJobs-q.leased-q.granting), 0)
 }
 
 // take takes up to most jobs that are due. It takes none of a lower priority while jobs of a
