@@ -347,7 +347,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
 		Cluster: &joining{Network: n.network, keeper: n.keeper}, Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
-		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, Admit: n.version.Admit, Coordinated: n.coordinated,
+		Indexed: schema.Indexed, Cached: cached, Defaults: schema.Defaults, Stamp: schema.Stamp, Admit: n.version.Admit, Coordinated: n.coordinated,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
 		Stages: fanout.Stages(), Rules: rules.Version,

@@ -27,6 +27,10 @@ type Kind struct {
 	// Cached lets requests read from the row cache. It is for what pages and profiles are built from, and not for
 	// rows that are rarely read twice or that determine what a write does.
 	Cached bool
+	// Sync selects the changes that must hold on every reachable node once the response is sent.
+	Sync store.Sync
+	// Reads says when one owner's answer is not enough.
+	Reads store.Reads
 	// Prefetched rows affect how every page looks to their account: see ReaderRows.
 	Prefetched bool
 	// Stream is Published for rows that many accounts read, and Announced for lists that live streams follow. Cached
@@ -50,12 +54,20 @@ type Kind struct {
 	reverse store.Family // of its reverse index rows
 }
 
+// The usual values of Kind.Sync.
+var (
+	everyChange = store.Sync{Put: true, Update: true, Remove: true}
+	removals    = store.Sync{Remove: true}
+)
+
 // Field declares a field of a row.
 type Field struct {
 	Number uint8  // stored, so it never changes its meaning
 	Name   string // as operators see it
 	// DecidesAccess means that it says who may see or do what, so a restore must not bring back an outdated value.
 	DecidesAccess bool
+	// NoSync exempts its updates from Kind.Sync.
+	NoSync bool
 	// Feature is required if the previous release does not know the field.
 	Feature Feature
 }
@@ -92,6 +104,9 @@ func field(f Field, of ...store.Family) uint8 {
 			panic(fmt.Sprintf("schema: %q and %q are both field %d of %q", f.Name, other, f.Number, k.Name))
 		}
 		k.fields = append(k.fields, f)
+		if f.NoSync {
+			k.Sync.Except = append(k.Sync.Except, f.Number)
+		}
 	}
 	return f.Number
 }

@@ -13,8 +13,8 @@ var (
 	FieldDisplayName        = field(Field{Number: 1, Name: "display name"}, FamilyUser)
 	FieldBio                = field(Field{Number: 2, Name: "bio"}, FamilyUser)
 	FieldAvatar             = field(Field{Number: 3, Name: "avatar"}, FamilyUser)
-	FieldUsername           = field(Field{Number: 4, Name: "username"}, FamilyUser, FamilyCredential) // the credential outlives the user row, and fan-out processes its changes
-	FieldSignedUp           = field(Field{Number: 5, Name: "sign-up repeated"}, FamilyUser)           // the sign-up request was repeated
+	FieldUsername           = field(Field{Number: 4, Name: "username", NoSync: true}, FamilyUser, FamilyCredential) // the credential outlives the user row, and fan-out processes its changes
+	FieldSignedUp           = field(Field{Number: 5, Name: "sign-up repeated"}, FamilyUser)                         // the sign-up request was repeated
 	FieldHeader             = field(Field{Number: 6, Name: "header"}, FamilyUser)
 	FieldProfile            = field(Field{Number: 7, Name: "profile fields"}, FamilyUser) // all of the user's custom profile fields
 	FieldLocked             = field(Field{Number: 8, Name: "locked", DecidesAccess: true}, FamilyUser)
@@ -51,7 +51,7 @@ var (
 	FieldSpelledName        = field(Field{Number: 92, Name: "username with capitals"}, FamilyUser) // FieldUsername with its capitals, if it has any
 
 	FamilyCredential = family(Kind{Number: 2, Name: "credential", Key: Parts{userID("user")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: store.Sync{Update: true}, Cached: true,
 		Export: notImported("only the email address is exported, and setting it needs the password"), Restore: notRestored(firstStep), Feed: notFed(secret), Access: Grants})
 	FieldGone          = field(Field{Number: 1, Name: "deleted"}, FamilyCredential, FamilyAuthorPost) // see Gone
 	FieldHash          = field(Field{Number: 2, Name: "password hash"}, FamilyCredential)
@@ -60,16 +60,16 @@ var (
 	FieldNewEmail      = field(Field{Number: 6, Name: "new email address"}, FamilyCredential)                           // not confirmed yet
 	FieldFactor        = field(Field{Number: 7, Name: "second factor"}, FamilyCredential)                               // the secret of an authenticator, encrypted
 	FieldNewFactor     = field(Field{Number: 8, Name: "new second factor"}, FamilyCredential)                           // not confirmed yet
-	FieldFactorUsed    = field(Field{Number: 9, Name: "last two-factor code"}, FamilyCredential)                        // the time step of the latest code that was accepted
+	FieldFactorUsed    = field(Field{Number: 9, Name: "last two-factor code", NoSync: true}, FamilyCredential)          // the time step of the latest code that was accepted
 	FieldReset         = field(Field{Number: 10, Name: "latest reset", Feature: ResetEndsAccess}, FamilyCredential)     // identifies the latest password reset: see IsAuthorized
 	FieldEmailChanged  = field(Field{Number: 11, Name: "address changed at", Feature: safeAdditions}, FamilyCredential) // when FieldEmail was confirmed, unless it is the address of the sign-up
 	FieldLastSettings  = field(Field{Number: 12, Name: "last settings", Feature: safeAdditions}, FamilyCredential)      // of a deleted account: see MemberRemoval
 	FieldContact       = field(Field{Number: 70, Name: "URI and inbox"}, FamilyCredential)                              // see Contact
 	FieldMailLanguages = field(Field{Number: 115, Name: "languages of email"}, FamilyCredential)                        // the social.Languages of the request that entered the address
-	FieldRestoring     = field(Field{Number: 121, Name: "being restored"}, FamilyCredential)                            // while the account is being restored
+	FieldRestoring     = field(Field{Number: 121, Name: "being restored", NoSync: true}, FamilyCredential)              // while the account is being restored
 
 	FamilyDeparted = family(Kind{Number: 13, Name: "deleted account", Key: Parts{userID("user")},
-		Origin: from(FamilyCredential), Lifetime: never, Handler: everyOwner})
+		Origin: from(FamilyCredential), Lifetime: never, Handler: everyOwner, Sync: removals})
 	FamilyName = family(Kind{Number: 3, Name: "name claim", Key: Parts{label("name")},
 		Origin: source, Lifetime: withAccount, Handler: everyOwner, Cached: true, Stream: store.Published,
 		Export: notExported(redundant), Restore: notRestored(firstStep), Feed: notFed(redundant), Access: Neutral})
@@ -104,7 +104,7 @@ var (
 	FieldRepeated = field(Field{Number: 1, Name: "request repeated"}, FamilyIdempotency)
 
 	FamilyReach = family(Kind{Number: 19, Name: "changes of visibility", Key: Parts{userID("user"), label("what")},
-		Origin: source, Lifetime: withAccount, Handler: leader,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
 )
 
@@ -134,9 +134,9 @@ var (
 		Origin: source, Lifetime: never, Handler: nobody, Indexed: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Grants})
 	FamilyAppRevoked = family(Kind{Number: 116, Name: "revoked tokens of the app", Key: Parts{label("app"), label("token")},
-		Origin: source, Lifetime: never, Handler: nobody,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: store.Sync{Put: true},
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyGrant = family(Kind{Number: 117, Name: "authorized apps", Key: Parts{userID("user"), label("token")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
 		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})
 )

@@ -6,7 +6,7 @@ var (
 	FamilyRestored = family(Kind{Number: 120, Name: "restore mark", Key: Parts{label("slot")},
 		Origin: from(FamilyUser), Lifetime: never, Handler: nobody})
 	FamilyOverdue = family(Kind{Number: 121, Name: "overdue work", Key: Parts{label("state"), label("family"), label("row")},
-		Origin: from(FamilyJob, FamilyWebhookDelivery, FamilyFederationJob, FamilyActivityDelivery), Lifetime: never, Handler: nobody, Indexed: true})
+		Origin: from(FamilyJob, FamilyWebhookDelivery, FamilyFederationJob, FamilyActivityDelivery), Lifetime: never, Handler: nobody, Sync: removals, Indexed: true})
 	FamilyTies = family(Kind{Number: 122, Name: "ties of a deleted account", Key: Parts{label("name")},
 		Origin: from(FamilyCredential), Lifetime: never, Handler: nobody, Indexed: true})
 )
@@ -21,7 +21,7 @@ var (
 // The secrets that the cluster had before one, encrypted with that one.
 var (
 	FamilyKeyring = family(Kind{Number: 126, Name: "earlier cluster secrets", Key: Parts{label("community"), label("secret")},
-		Origin: source, Lifetime: never, Handler: nobody,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral})
 )
 

@@ -1,5 +1,7 @@
 package schema
 
+import "grapevine/store"
+
 // Federation. Jobs and deliveries outlive their account, whose deletion they may carry.
 var (
 	FamilyAlias = family(Kind{Number: 240, Name: "remote identifiers", Key: Parts{userID("user"), label("alias")},
@@ -32,10 +34,10 @@ var (
 	FamilyFormerActor = family(Kind{Number: 104, Name: "account that its server deleted", Key: Parts{label("name")},
 		Origin: from(FamilyCredential), Lifetime: never, Handler: nobody})
 	FamilyDomainRule = family(Kind{Number: 249, Name: "rules for domains", Key: Parts{label("community"), label("domain")},
-		Origin: source, Lifetime: never, Handler: nobody,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyDomainBlock = family(Kind{Number: 250, Name: "blocked domains", Key: Parts{userID("user"), label("domain")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
 		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Restricts, Priority: 1})
 	FamilyServer = family(Kind{Number: 251, Name: "other server", Key: Parts{label("host")},
 		Origin: source, Lifetime: never, Handler: nobody, Indexed: true,
@@ -53,12 +55,12 @@ var (
 // What the community subscribes to.
 var (
 	FamilyRelay = family(Kind{Number: 107, Name: "relays", Key: Parts{label("community"), label("relay")},
-		Origin: source, Lifetime: never, Handler: nobody,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Reads: store.PreferMajority,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Grants})
 	FamilyBlocklist = family(Kind{Number: 108, Name: "subscriptions to block lists", Key: Parts{label("community"), label("subscription")},
 		Origin: source, Lifetime: never, Handler: nobody,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyBlocklistEntry = family(Kind{Number: 109, Name: "entries of block lists", Key: Parts{label("community"), label("subscription"), label("domain")},
-		Origin: source, Lifetime: never, Handler: nobody,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 )

@@ -40,10 +40,10 @@ var (
 	FamilyChannelMessage = family(Kind{Number: 43, Name: "channel", Key: Parts{channelName("channel"), label("message")},
 		Origin: from(FamilyPublished), Lifetime: withAccount, Handler: leader, Stream: store.Announced})
 	FamilyChannel = family(Kind{Number: 95, Name: "private channels", Key: Parts{userID("user"), label("private")},
-		Origin: source, Lifetime: withChannel, Handler: leader,
+		Origin: source, Lifetime: withChannel, Handler: leader, Sync: removals,
 		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Neutral})
 	FamilyChannelMember = family(Kind{Number: 96, Name: "members of channels", Key: Parts{userID("user"), label("private"), userID("member")},
-		Origin: source, Lifetime: withChannel, Handler: leader, Private: true,
+		Origin: source, Lifetime: withChannel, Handler: leader, Sync: everyChange, Private: true,
 		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants})
 	FamilyJoined = family(Kind{Number: 97, Name: "channels joined", Key: Parts{userID("user"), userID("owner"), label("private")},
 		Origin: reverseOf(FamilyChannelMember), Lifetime: withChannel, Handler: leader, Private: true, Tie: true,
@@ -90,7 +90,7 @@ var (
 // Web Push.
 var (
 	FamilyPush = family(Kind{Number: 137, Name: "push subscriptions", Key: Parts{userID("user"), label("token")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Reads: store.ConfirmMiss, Private: true,
 		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})
 )
 

@@ -33,12 +33,12 @@ var (
 		Origin: source, Lifetime: withAccount, Handler: leader,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Restricts})
 	FamilyBlock = family(Kind{Number: 33, Name: "blocks", Key: Parts{userID("user"), userID("blocked")},
-		Origin: source, Lifetime: withAccount, Handler: everyOwner, Private: true, Cached: true, Prefetched: true,
+		Origin: source, Lifetime: withAccount, Handler: everyOwner, Sync: everyChange, Private: true, Cached: true, Prefetched: true,
 		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: Feed{Type: social.TypeBlock}, Access: Restricts, Priority: 2})
 	FamilyBlockedBy = family(Kind{Number: 34, Name: "blocks by others", Key: Parts{userID("user"), userID("blocker")},
 		Origin: reverseOf(FamilyBlock), Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Prefetched: true, Tie: true})
 	FamilyMute = family(Kind{Number: 35, Name: "mutes", Key: Parts{userID("user"), userID("muted")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Prefetched: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true, Prefetched: true,
 		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: Feed{Type: social.TypeMute}, Access: Restricts})
 	FieldMuteExpires       = field(Field{Number: 47, Name: "expiry"}, FamilyMute)
 	FieldKeepNotifications = field(Field{Number: 48, Name: "keeps notifications"}, FamilyMute)
@@ -50,7 +50,7 @@ var (
 // The options of a follow, which are removed with it, and the posts of which a subscriber is notified.
 var (
 	FamilySubscribed = family(Kind{Number: 175, Name: "subscriptions to posts", Key: Parts{userID("user"), userID("followee")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
 		Export: imported, Restore: Restore{Phase: PhaseOptions}, Feed: notFed(personal), Access: Neutral})
 	FamilySubscriber = family(Kind{Number: 176, Name: "subscribers", Key: Parts{userID("user"), userID("follower")},
 		Origin: reverseOf(FamilySubscribed), Lifetime: withAccount, Handler: leader, Private: true})
@@ -58,10 +58,10 @@ var (
 		Origin: causedBy(FamilyAuthorPost, FamilySubscriber), Lifetime: withPost, Handler: leader, Private: true, Cached: true,
 		Notifies: []social.NotificationKind{social.NotifyNewPost}})
 	FamilyHiddenReposts = family(Kind{Number: 178, Name: "hidden reposts", Key: Parts{userID("user"), userID("followee")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
 		Export: imported, Restore: Restore{Phase: PhaseOptions}, Feed: notFed(personal), Access: Neutral})
 	FamilyFollowedLanguages = family(Kind{Number: 179, Name: "followed languages", Key: Parts{userID("user"), userID("followee")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
 		Export: imported, Restore: Restore{Phase: PhaseOptions}, Feed: notFed(personal), Access: Neutral})
 	FamilyFeaturedAccount = family(Kind{Number: 180, Name: "featured accounts", Key: Parts{userID("user"), userID("followee")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true, Stream: store.Published,
@@ -85,7 +85,7 @@ var (
 // Lists of accounts.
 var (
 	FamilyList = family(Kind{Number: 46, Name: "lists", Key: Parts{userID("user"), label("list")},
-		Origin: source, Lifetime: withList, Handler: leader, Stream: store.Announced,
+		Origin: source, Lifetime: withList, Handler: leader, Reads: store.ConfirmMiss, Stream: store.Announced,
 		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: Feed{Type: social.TypeList}, Access: Neutral})
 	FieldTitle         = field(Field{Number: 1, Name: "title"}, FamilyList) // of a renamed list
 	FieldRepliesPolicy = field(Field{Number: 37, Name: "replies policy"}, FamilyList)

@@ -1,5 +1,7 @@
 package schema
 
+import "grapevine/store"
+
 // Webhooks.
 var (
 	FamilyWebhook = family(Kind{Number: 50, Name: "webhooks", Key: Parts{userID("user"), label("webhook")},
@@ -31,7 +33,7 @@ var (
 		Origin: source, Lifetime: never, Handler: nobody,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral})
 	FamilyApplicationKey = family(Kind{Number: 58, Name: "keys of applications", Key: Parts{label("community"), label("kind"), label("id")},
-		Origin: source, Lifetime: never, Handler: nobody,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Reads: store.PreferMajority,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Grants})
 	FamilyNeverPublic = family(Kind{Number: 89, Name: "deletion that the public feed omits", Key: Parts{label("name")},
 		Origin: from(FamilyPost, FamilyUser), Lifetime: never, Handler: nobody, Indexed: true})
@@ -40,7 +42,7 @@ var (
 // The object store. An object or part is deleted together with the file that it refers to.
 var (
 	FamilyAccessKey = family(Kind{Number: 69, Name: "access keys", Key: Parts{userID("user"), label("key")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: removals, Private: true,
 		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})
 	FieldSecretID = field(Field{Number: 1, Name: "cluster secret ID"}, FamilyAccessKey) // the key's secret is derived from that one
 
@@ -48,7 +50,7 @@ var (
 		Origin: source, Lifetime: withAccount, Handler: nobody,
 		Export: notExported(redundant), Restore: notRestored(firstStep), Feed: notFed(redundant), Access: Neutral})
 	FamilyBucket = family(Kind{Number: 75, Name: "buckets", Key: Parts{userID("user"), label("bucket")},
-		Origin: source, Lifetime: withBucket, Handler: leader,
+		Origin: source, Lifetime: withBucket, Handler: leader, Sync: store.Sync{Update: true, Remove: true},
 		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseSettings}, Feed: notFed(ofPrograms), Access: Grants})
 	FieldBucketPolicy = field(Field{Number: 1, Name: "policy", DecidesAccess: true}, FamilyBucket)
 	FieldBucketCORS   = field(Field{Number: 2, Name: "CORS", DecidesAccess: true}, FamilyBucket)
@@ -80,7 +82,7 @@ var (
 	FieldPaused = field(Field{Number: 1, Name: "paused"}, FamilyQueue) // its workers get no jobs
 
 	FamilyJob = family(Kind{Number: 71, Name: "jobs", Key: Parts{userID("user"), label("job")},
-		Origin: source, Lifetime: withAccount, Handler: nobody,
+		Origin: source, Lifetime: withAccount, Handler: nobody, Reads: store.ConfirmMiss,
 		Export: imported /* the scheduled posts */, Restore: Restore{Phase: PhaseUses, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants, Priority: -1})
 	FieldJobStatus   = field(Field{Number: 1, Name: "status", DecidesAccess: true}, FamilyJob) // a single register, so that a state is never combined with the time of another
 	FieldResult      = field(Field{Number: 2, Name: "result"}, FamilyJob)
@@ -102,6 +104,6 @@ var (
 	FieldPlanned = field(Field{Number: 1, Name: "planned up to"}, FamilySchedule) // the next run is computed from it
 
 	FamilyWorkerToken = family(Kind{Number: 98, Name: "worker tokens", Key: Parts{userID("user"), label("queue"), label("token")},
-		Origin: source, Lifetime: withQueue, Handler: leader, Private: true,
+		Origin: source, Lifetime: withQueue, Handler: leader, Sync: removals, Private: true,
 		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})
 )

@@ -9,7 +9,7 @@ import (
 // the account.
 var (
 	FamilyReport = family(Kind{Number: 80, Name: "report", Key: Parts{label("state"), label("report")},
-		Origin: source, Lifetime: withAccount, Handler: nobody, Indexed: true,
+		Origin: source, Lifetime: withAccount, Handler: nobody, Sync: removals, Indexed: true,
 		Export: notExported(ofModerators), Restore: notRestored(maybeResolved), Feed: notFed(ofModerators), Access: Neutral})
 	FieldEvidence     = field(Field{Number: 1, Name: "evidence"}, FamilyReport) // maps the IDs of the post's media to those of their copies
 	FieldAssignee     = field(Field{Number: 62, Name: "assignee"}, FamilyReport)
@@ -20,24 +20,24 @@ var (
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
 		Export: notExported(ofModerators), Restore: notRestored(maybeResolved), Feed: notFed(ofModerators), Access: Neutral})
 	FamilyAction = family(Kind{Number: 82, Name: "moderator actions", Key: Parts{label("action")},
-		Origin: source, Lifetime: never, Handler: nobody, Indexed: true,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Indexed: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FieldSanctions = field(Field{Number: 1, Name: "sanctions", Feature: safeAdditions}, FamilyAction) // those that it imposes or lifts: see Sanctions
 
 	FamilySetting = family(Kind{Number: 83, Name: "community settings", Key: Parts{label("community"), label("name")},
-		Origin: source, Lifetime: never, Handler: nobody,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyFilter = family(Kind{Number: 84, Name: "community filters", Key: Parts{label("community"), label("filter")},
 		Origin: source, Lifetime: never, Handler: nobody,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyInvite = family(Kind{Number: 85, Name: "invitation", Key: Parts{label("invite")},
-		Origin: source, Lifetime: never, Handler: nobody, Indexed: true,
+		Origin: source, Lifetime: never, Handler: nobody, Reads: store.PreferMajority, Indexed: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Grants})
 	FamilyInviteUse = family(Kind{Number: 86, Name: "invitation uses", Key: Parts{label("invite"), label("number")},
 		Origin: source, Lifetime: never, Handler: nobody,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyModerationNote = family(Kind{Number: 110, Name: "notes of moderators", Key: Parts{userID("user"), label("note")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
 		Export: notExported(ofModerators), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(ofModerators), Access: Neutral})
 )
 
@@ -46,7 +46,7 @@ var (
 	FamilyRole = family(Kind{Number: 224, Name: "role", Key: Parts{userID("user"), label("community")},
 		Origin: from(FamilyUser), Lifetime: withAccount, Handler: leader})
 	FamilyStaff = family(Kind{Number: 225, Name: "moderators", Key: Parts{label("community"), userID("user")},
-		Origin: reverseOf(FamilyRole), Lifetime: withAccount, Handler: leader})
+		Origin: reverseOf(FamilyRole), Lifetime: withAccount, Handler: leader, Sync: everyChange})
 	FamilySignUpSent = family(Kind{Number: 226, Name: "moderators told of the sign-up", Key: Parts{userID("user"), userID("moderator")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
 		Export: notExported(ofModerators), Restore: notRestored(temporary), Feed: notFed(ofModerators), Access: Neutral})

@@ -8,7 +8,7 @@ import (
 // Posts and their indexes.
 var (
 	FamilyPost = family(Kind{Number: 6, Name: "post", Key: Parts{postID("post")},
-		Origin: source, Lifetime: withPost, Handler: nobody, Indexed: true, Cached: true, Stream: store.Published,
+		Origin: source, Lifetime: withPost, Handler: nobody, Sync: removals, Indexed: true, Cached: true, Stream: store.Published,
 		Export: imported, Restore: Restore{Phase: PhasePosts}, Feed: Feed{Type: social.TypePost, Public: true}, Access: ByField})
 	FieldEdit          = field(Field{Number: 1, Name: "edit"}, FamilyPost)
 	FieldEditMentions  = field(Field{Number: 2, Name: "mentions of the edit"}, FamilyPost) // of FieldEdit's text; valid if both come from the same write
@@ -96,7 +96,7 @@ var (
 		Origin: reverseOf(FamilyLiked), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published, Tie: true,
 		Notifies: []social.NotificationKind{social.NotifyLike}})
 	FamilyReposted = family(Kind{Number: 22, Name: "reposts made", Key: Parts{userID("user"), postID("post")},
-		Origin: source, Lifetime: withPost, Handler: leader, Cached: true, Prefetched: true, Stream: store.Published,
+		Origin: source, Lifetime: withPost, Handler: leader, Sync: removals, Cached: true, Prefetched: true, Stream: store.Published,
 		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeRepost, Public: true}, Access: Neutral})
 	FamilyRepost = family(Kind{Number: 23, Name: "reposts", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyReposted), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published, Tie: true,
@@ -122,14 +122,14 @@ var (
 		Origin: causedBy(FamilyAuthorPost), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published,
 		Restore: Restore{Phase: PhaseActions, Received: true}})
 	FamilyRevokedQuote = family(Kind{Number: 166, Name: "revoked quotes", Key: Parts{postID("post"), label("quoted")},
-		Origin: source, Lifetime: withPost, Handler: leader, Stream: store.Announced,
+		Origin: source, Lifetime: withPost, Handler: leader, Sync: everyChange, Stream: store.Announced,
 		Export: notExported(inParent), Restore: Restore{Phase: PhaseUses}, Feed: notFed(inParent), Access: Restricts})
 )
 
 // Followers-only reposts, which are not counted, listed or notified.
 var (
 	FamilyPrivatelyReposted = family(Kind{Number: 167, Name: "followers-only reposts made", Key: Parts{userID("user"), postID("post")},
-		Origin: source, Lifetime: withPost, Handler: leader, Private: true, Cached: true,
+		Origin: source, Lifetime: withPost, Handler: leader, Sync: removals, Private: true, Cached: true,
 		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Neutral})
 	FamilyPrivateRepost = family(Kind{Number: 168, Name: "followers-only reposts", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyPrivatelyReposted), Lifetime: withPost, Handler: leader, Private: true, Tie: true})
@@ -140,7 +140,7 @@ var (
 	FamilyPreviewRequest = family(Kind{Number: 200, Name: "requests for a link preview", Key: Parts{label("name"), postID("post")},
 		Origin: from(FamilyAuthorPost, FamilyEdit), Lifetime: never, Handler: nobody, Indexed: true})
 	FamilyCachedPreview = family(Kind{Number: 201, Name: "cached link preview", Key: Parts{label("slot")},
-		Origin: from(FamilyPreviewRequest), Lifetime: never, Handler: nobody})
+		Origin: from(FamilyPreviewRequest), Lifetime: never, Handler: nobody, Reads: store.PreferMajority})
 	FamilyRemovedTrend = family(Kind{Number: 202, Name: "removed trends", Key: Parts{label("community"), label("trend")},
 		Origin: source, Lifetime: never, Handler: nobody,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})

@@ -2,6 +2,7 @@ package schema_test
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -46,6 +47,25 @@ func TestChildRowsAreDeletedWithTheirParent(t *testing.T) {
 			if k := schema.KindOf(f); !k.DeletedWith(parent) {
 				t.Errorf("family %d, %s, does not end with the %s that its key begins with", f, k.Name, schema.KindOf(parent).Name)
 			}
+		}
+	}
+}
+
+func TestFamiliesThatDecideAccessDeclareSync(t *testing.T) {
+	t.Parallel()
+	exempt := []store.Family{
+		// Frequent actions make the same mutations, so those that end access choose for themselves.
+		schema.FamilyFollowing, schema.FamilyRevoked, schema.FamilyLogIn, schema.FamilyRecoveryCode,
+		// Moderators change them in one write with the audit log.
+		schema.FamilyFilter, schema.FamilyInvite, schema.FamilyBlocklist, schema.FamilyRemovedTrend,
+		// They may take a moment to reach the last owner.
+		schema.FamilyAgreed, schema.FamilyEnded, schema.FamilyWebhook, schema.FamilyJob, schema.FamilyObject, schema.FamilyInviteUse,
+		schema.FamilyForeign, schema.FamilyApp, schema.FamilyPush, schema.FamilyNotificationPolicy, schema.FamilyAcceptedSender,
+	}
+	for f, k := range schema.Kinds() {
+		decides := k.Access == schema.Grants || k.Access == schema.Restricts
+		if decides && !k.Sync.Put && !k.Sync.Update && !k.Sync.Remove && !slices.Contains(exempt, f) {
+			t.Errorf("family %d, %s, decides access: declare its Sync, or say here why it needs none", f, k.Name)
 		}
 	}
 }

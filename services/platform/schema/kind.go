@@ -41,6 +41,11 @@ func Indexed(f store.Family) bool { return kinds[f].Indexed }
 // Cached returns Kind.Cached.
 func Cached(f store.Family) bool { return kinds[f].Cached }
 
+// Defaults returns Kind.Reads and Kind.Sync.
+func Defaults(f store.Family) store.Defaults {
+	return store.Defaults{Reads: kinds[f].Reads, Sync: kinds[f].Sync}
+}
+
 // NewCache returns a cache of the given size for values that are computed from the rows of an account
 // or a post.
 func NewCache(rows memo.Versions, bytes uint64) (*memo.Cache, error) {

@@ -69,7 +69,7 @@ func TaggedWith(tag, after string, reverse bool, limit int) store.Range {
 // FollowedTag is the key that records that a user follows a hashtag, which must be folded.
 func FollowedTag(user, tag string) store.Key { return pair(FamilyFollowedTag, user, tag) }
 
-// FollowedTags selects the hashtags that a user follows. Concurrent requests can exceed the limit a little.
+// FollowedTags selects the hashtags that a user follows. The sides of a split can together exceed the limit.
 func FollowedTags(user string) store.Range {
 	return Of(FamilyFollowedTag, user, "", false, 2*social.MaxFollowedTags)
 }

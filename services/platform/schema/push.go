@@ -8,7 +8,7 @@ import (
 // Push is the key of the push subscription that was made with a token. Its value is the Document of a PushRecord.
 func Push(user, token string) store.Key { return pair(FamilyPush, user, token) }
 
-// Pushes selects the rows of Push of a user, with room for concurrent requests that exceeded the limit.
+// Pushes selects the rows of Push of a user. The sides of a split can together exceed the limit.
 func Pushes(user string) store.Range {
 	return Of(FamilyPush, user, "", false, 2*social.MaxPushSubscriptions)
 }
