@@ -11,7 +11,6 @@ import (
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/moderation/policy"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -239,7 +238,7 @@ func deliveryTo(r relay, topic string, d schema.ActivityDelivery) store.Mutation
 func (c community) acceptedRelays(ctx context.Context, matches func(relay) bool) (_ []relay, err error) {
 	all := c.Federation.Relays()
 	if slices.ContainsFunc(all, func(r relay) bool { return r.State == social.RelayPending && matches(r) }) {
-		all, err = consistency.Latest(ctx, c.cfg.Rules.Relays)
+		all, err = c.cfg.Rules.Relays(ctx)
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(r relay) bool { return r.State != social.RelayAccepted || !matches(r) }), err
 }

@@ -139,7 +139,8 @@ func (c community) shakeHands(ctx context.Context, signer account, a *activitypu
 		if r == all[i] {
 			return r, nil
 		}
-		return r, consistency.WriteEverywhere(tx, c.rows, store.Write{Mutations: []store.Mutation{r.Put(), policy.Reload()}})
+		_, err = c.rows.Write(tx, store.Write{Mutations: []store.Mutation{r.Put(), policy.Reload()}})
+		return r, err
 	})
 	if err != nil || !a.Is("Follow") {
 		return err

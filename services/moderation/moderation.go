@@ -127,7 +127,7 @@ func (s *Service) commit(ctx context.Context, a social.Action, ms ...store.Mutat
 func (s *Service) commitWith(ctx context.Context, a social.Action, logged []store.FieldValue, ms []store.Mutation) error {
 	entry := schema.PutAction(a)
 	entry.Fields = logged
-	if err := consistency.WriteEverywhere(ctx, s.Rows, store.Write{Mutations: append(ms, entry)}); err != nil {
+	if _, err := s.Rows.Write(ctx, store.Write{Mutations: append(ms, entry)}); err != nil {
 		return fmt.Errorf("%s: %w", a.Action, err)
 	}
 	return nil

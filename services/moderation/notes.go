@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
@@ -63,7 +62,8 @@ func (s *Service) AddNote(ctx context.Context, who social.Identity, ref string, 
 			if err := remember(&w, id); err != nil {
 				return none, err
 			}
-			return note, consistency.WriteEverywhere(tx, s.Rows, w)
+			_, err = s.Rows.Write(tx, w)
+			return note, err
 		})
 	})
 }
@@ -84,7 +84,8 @@ func (s *Service) RemoveNote(ctx context.Context, who social.Identity, ref, id s
 	if note.Moderator != by.id && by.rank < social.RoleAdmin.Rank() {
 		return social.Errorf(social.Forbidden, "someone else wrote this note; ask them or an admin to delete it")
 	}
-	return consistency.WriteEverywhere(ctx, s.Rows, store.Write{Mutations: []store.Mutation{{Key: schema.ModerationNote(u.ID, id), Op: store.Remove}}})
+	_, err = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: schema.ModerationNote(u.ID, id), Op: store.Remove}}})
+	return err
 }
 
 func (s *Service) note(ctx context.Context, user, id string) (social.ModerationNote, error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -102,7 +101,8 @@ func (s *Service) finishResolving(ctx context.Context, in scope, written resolut
 			if written, err = s.resolve(tx, in, social.Report{}); err != nil || written.count == 0 {
 				return err
 			}
-			return consistency.WriteEverywhere(tx, s.Rows, store.Write{Mutations: written.mutations})
+			_, err = s.Rows.Write(tx, store.Write{Mutations: written.mutations})
+			return err
 		})
 		if err != nil {
 			return

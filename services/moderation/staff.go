@@ -19,7 +19,7 @@ const listTimeout = 3 * time.Second
 // listStaff adds an account to the list of staff at once, so that it is notified of the next report.
 // Otherwise fan-out does so a little later.
 func (s *Service) listStaff(ctx context.Context, user string) {
-	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{Durability: store.All}), listTimeout)
+	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{}), listTimeout)
 	defer cancel()
 	_, listed, _ := schema.Pair(schema.Role(user))
 	_, _ = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: listed, Op: store.Put}}})

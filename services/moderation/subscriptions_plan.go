@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
@@ -220,7 +219,8 @@ func (s *Service) writeSteps(ctx context.Context, sub subscription, entry social
 			if err := s.checkSteps(tx, sub, steps[:n]); err != nil {
 				return err
 			}
-			return consistency.WriteEverywhere(tx, s.Rows, store.Write{Mutations: ms})
+			_, err := s.Rows.Write(tx, store.Write{Mutations: ms})
+			return err
 		})
 		if err != nil {
 			return err

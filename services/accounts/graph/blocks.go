@@ -49,7 +49,7 @@ func (s *Service) writeBlock(tx context.Context, user, id string) error {
 	if len(ms) == 0 {
 		block.If = store.IfAbsent
 	}
-	return s.changeEverywhere(tx, append(ms, block)...)
+	return s.change(tx, append(ms, block)...)
 }
 
 // reverseTimeout is how long a block waits for its reverse index row to be written.
@@ -79,7 +79,7 @@ func (s *Service) Unblock(ctx context.Context, who social.Identity, ref, other s
 			reverse.Ends = append(reverse.Ends, b.Dot)
 		}
 	}
-	err = s.changeEverywhere(ctx, store.Mutation{Key: schema.Block(who.User, id), Op: store.Remove})
+	err = s.change(ctx, store.Mutation{Key: schema.Block(who.User, id), Op: store.Remove})
 	if err == nil && len(reverse.Ends) > 0 {
 		s.writeReverse(ctx, reverse)
 	}

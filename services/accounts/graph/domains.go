@@ -124,7 +124,7 @@ func (s *Service) BlockDomain(ctx context.Context, who social.Identity, ref, dom
 			}
 			return social.Errorf(social.Conflict, "you block %d domains, which is the limit; unblock one first", count)
 		}
-		err = s.changeEverywhere(tx, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent}, schema.FederationJob{Actor: who.User, Kind: schema.EndFollows}.Put())
+		err = s.change(tx, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent}, schema.FederationJob{Actor: who.User, Kind: schema.EndFollows}.Put())
 		if errors.Is(err, store.ErrExists) {
 			return nil
 		}
@@ -138,7 +138,7 @@ func (s *Service) UnblockDomain(ctx context.Context, who social.Identity, ref, d
 	if err != nil {
 		return err
 	}
-	return s.changeEverywhere(ctx, store.Mutation{Key: key, Op: store.Remove})
+	return s.change(ctx, store.Mutation{Key: key, Op: store.Remove})
 }
 
 func (s *Service) domainKey(ctx context.Context, who social.Identity, ref, domain string) (store.Key, error) {

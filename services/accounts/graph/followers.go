@@ -3,7 +3,9 @@ package graph
 import (
 	"context"
 	"errors"
+	"fmt"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -61,8 +63,8 @@ func (s *Service) rejectFollower(ctx context.Context, who social.Identity, ref, 
 // removeOthersRow removes another account's row and its reverse index row, and applies further
 // mutations to that account.
 func (s *Service) removeOthersRow(ctx context.Context, removal store.Mutation, further ...store.Mutation) error {
-	if err := s.changeEverywhere(ctx, append(further, removal)...); err != nil {
-		return err
+	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: append(further, removal)}); err != nil {
+		return fmt.Errorf("write relation %s: %w", removal.Key.Sort, err)
 	}
 	_, reverse, _ := schema.Pair(removal.Key)
 	s.writeReverse(ctx, store.Mutation{Key: reverse, Op: store.Remove})

@@ -173,15 +173,6 @@ func (s *Service) change(ctx context.Context, ms ...store.Mutation) error {
 	return nil
 }
 
-// changeEverywhere is like change, for rows that control visibility. It returns once no node serves
-// the old rows.
-func (s *Service) changeEverywhere(ctx context.Context, ms ...store.Mutation) error {
-	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: ms}); err != nil {
-		return fmt.Errorf("write relation %s: %w", ms[0].Key.Sort, err)
-	}
-	return nil
-}
-
 // between reads rows that describe the relation of two accounts.
 func (s *Service) between(ctx context.Context, keys ...store.Key) ([]crdt.Row, error) {
 	rows, err := s.rows.GetMany(ctx, keys)

@@ -36,13 +36,13 @@ func (s *Service) MuteWith(ctx context.Context, who social.Identity, ref, other 
 		if err != nil {
 			return err
 		}
-		return s.changeEverywhere(tx, append(expired, mute)...)
+		return s.change(tx, append(expired, mute)...)
 	})
 }
 
 // muteFully writes a mute without options. If there is one already, it keeps its time.
 func (s *Service) muteFully(ctx context.Context, mute store.Mutation) error {
-	err := s.changeEverywhere(ctx, store.Mutation{Key: mute.Key, Op: store.Put, If: store.IfAbsent})
+	err := s.change(ctx, store.Mutation{Key: mute.Key, Op: store.Put, If: store.IfAbsent})
 	if !errors.Is(err, store.ErrExists) {
 		return err
 	}
@@ -53,7 +53,7 @@ func (s *Service) muteFully(ctx context.Context, mute store.Mutation) error {
 	if schema.MuteOptions(rows[0]) == (social.MuteOptions{}) {
 		return nil
 	}
-	return s.changeEverywhere(ctx, mute)
+	return s.change(ctx, mute)
 }
 
 // expiredMutes returns the removals of a user's expired mutes, except that of one account. Reads
@@ -77,5 +77,5 @@ func (s *Service) Unmute(ctx context.Context, who social.Identity, ref, other st
 	if err != nil {
 		return err
 	}
-	return s.changeEverywhere(ctx, store.Mutation{Key: schema.Mute(who.User, id), Op: store.Remove})
+	return s.change(ctx, store.Mutation{Key: schema.Mute(who.User, id), Op: store.Remove})
 }

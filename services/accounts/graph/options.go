@@ -51,7 +51,7 @@ func (s *Service) changeOptions(ctx context.Context, user string, ms []store.Mut
 	if slices.ContainsFunc(ms, func(m store.Mutation) bool { return isPut(m) && m.Key.Family != schema.FamilySubscribed }) {
 		ms = append(ms, schema.Set(schema.User(user), schema.Flag(schema.FieldFiltersFollows, true)))
 	}
-	return s.changeEverywhere(ctx, ms...)
+	return s.change(ctx, ms...)
 }
 
 // present returns the mutation that puts a row with a value, or removes it.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -157,7 +156,7 @@ func (s *Service) Revoke(ctx context.Context, app App, token string) error {
 		return err
 	}
 	w := store.Write{Mutations: []store.Mutation{{Key: schema.AppRevoked(app.ID, who.TokenID), Op: store.Put}}}
-	if err := consistency.WriteEverywhere(ctx, s.cfg.Rows, w); err != nil {
+	if _, err := s.cfg.Rows.Write(ctx, w); err != nil {
 		return fmt.Errorf("revoke token: %w", err)
 	}
 	return nil

@@ -13,7 +13,6 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
@@ -105,7 +104,7 @@ func (s *Service) Security(ctx context.Context, who social.Identity, ref string)
 // owners.
 func (s *Service) updateCredential(ctx context.Context, user string, further []store.Mutation, fields ...store.FieldValue) error {
 	w := store.Write{Serial: true, Mutations: append(further, schema.Set(schema.Credential(user), fields...))}
-	if err := consistency.WriteEverywhere(ctx, s.rows, w); err != nil {
+	if _, err := s.rows.Write(ctx, w); err != nil {
 		return fmt.Errorf("write credential of %s: %w", user, err)
 	}
 	return nil

@@ -104,7 +104,8 @@ func (s *Service) Grant(ctx context.Context, who social.Identity, app social.Aut
 			return err
 		}
 		w.Mutations = append(append(w.Mutations, surplus...), put)
-		return consistency.WriteEverywhere(tx, s.rows, w)
+		_, err = s.rows.Write(tx, w)
+		return err
 	})
 	switch {
 	case errors.Is(err, store.ErrExists):

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"unicode"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
@@ -78,13 +77,7 @@ func (s *Service) update(ctx context.Context, user string, wanted social.UserPat
 				return u, err
 			}
 		}
-		reach := reachChanges(u, patch)
-		if w := (store.Write{Mutations: slices.Concat(own, ms, reach)}); len(reach) > 0 {
-			err = consistency.WriteEverywhere(tx, s.rows, w)
-		} else {
-			_, err = s.rows.Write(tx, w)
-		}
-		if err != nil {
+		if _, err := s.rows.Write(tx, store.Write{Mutations: slices.Concat(own, ms, reachChanges(u, patch))}); err != nil {
 			return u, fmt.Errorf("update user %s: %w", user, err)
 		}
 		return patched(u, patch), nil

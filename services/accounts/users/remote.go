@@ -153,7 +153,7 @@ func (s *Service) DeleteRemote(ctx context.Context, u social.User, keys map[stri
 	}
 	former := schema.Former{Keys: keys, Suspension: schema.TextOf(rows[0], schema.FieldSuspended), Silenced: schema.IsSet(rows[0], schema.FieldSilenced)}
 	ms := append(schema.UserRemoval(u), store.Mutation{Key: schema.FormerActor(u.ID), Op: store.Put, Value: schema.Document(former)})
-	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: ms}); err != nil {
+	if _, err := s.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("delete user %s: %w", u.ID, err)
 	}
 	return nil

@@ -378,7 +378,7 @@ func (s *Service) ApproveQuote(ctx context.Context, id, approval string) error {
 
 // DetachQuote is RevokeQuote without its checks, for a decision of the quoted author's server.
 func (s *Service) DetachQuote(ctx context.Context, quote, id string) error {
-	err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{
+	_, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{
 		schema.Set(schema.Post(quote), schema.Text(schema.FieldQuote, ""), schema.Flag(schema.FieldQuoteRevoked, true)),
 		{Key: schema.RevokedQuote(quote, id), Op: store.Put},
 	}})

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -148,7 +147,7 @@ func (s *Service) removeReposts(ctx context.Context, who social.Identity, origin
 				ms = append(ms, schema.PostRemoval(who.User, id)...)
 			}
 		}
-		if err := consistency.WriteEverywhere(tx, s.rows, store.Write{Mutations: ms}); err != nil {
+		if _, err := s.rows.Write(tx, store.Write{Mutations: ms}); err != nil {
 			return fmt.Errorf("remove repost of %s: %w", original, err)
 		}
 		return nil

@@ -241,7 +241,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 		if p.RepostOf != "" {
 			return s.removeReposts(tx, who, p.RepostOf, id)
 		}
-		if err := consistency.WriteEverywhere(tx, s.rows, store.Write{Mutations: Removal(p)}); err != nil {
+		if _, err := s.rows.Write(tx, store.Write{Mutations: Removal(p)}); err != nil {
 			return fmt.Errorf("delete post %s: %w", id, err)
 		}
 		return nil

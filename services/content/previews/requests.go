@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -74,7 +73,7 @@ func (s *Service) attach(ctx context.Context, id, link string) error {
 // image is a new upload of the post's author.
 func (s *Service) previewFor(ctx context.Context, p social.Post, link string) (schema.FetchedPreview, error) {
 	key := schema.CachedPreview(link)
-	rows, err := consistency.GetConfirmed(ctx, s.Rows, key)
+	rows, err := s.Rows.GetMany(ctx, []store.Key{key})
 	if err != nil {
 		return schema.FetchedPreview{}, err
 	}

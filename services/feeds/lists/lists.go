@@ -12,7 +12,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -105,16 +104,14 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 	if who.Anonymous() {
 		return social.List{}, anonymous()
 	}
-	return consistency.Confirm(ctx, func(ctx context.Context) (social.List, error) {
-		row, err := s.cfg.Rows.Get(ctx, schema.UserList(who.User, id))
-		if errors.Is(err, store.ErrNotFound) {
-			return social.List{}, noList(id)
-		}
-		if err != nil {
-			return social.List{}, fmt.Errorf("read list %s: %w", id, err)
-		}
-		return schema.DecodeList(id, row)
-	})
+	row, err := s.cfg.Rows.Get(ctx, schema.UserList(who.User, id))
+	if errors.Is(err, store.ErrNotFound) {
+		return social.List{}, noList(id)
+	}
+	if err != nil {
+		return social.List{}, fmt.Errorf("read list %s: %w", id, err)
+	}
+	return schema.DecodeList(id, row)
 }
 
 // Update changes one of the user's lists.

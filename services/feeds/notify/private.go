@@ -220,7 +220,7 @@ func (s *Service) RemoveMember(ctx context.Context, who social.Identity, name, o
 
 // writeAccess changes who may read a channel, on all reachable owners before it returns.
 func (s *Service) writeAccess(ctx context.Context, m store.Mutation) error {
-	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{m}}); err != nil {
+	if _, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{m}}); err != nil {
 		return fmt.Errorf("write %s: %w", m.Key, err)
 	}
 	return nil

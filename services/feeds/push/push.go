@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
@@ -159,21 +158,19 @@ type stored struct {
 	births []causal.Dot
 }
 
-func (s *Service) record(ctx context.Context, key store.Key) (stored, error) {
-	return consistency.Confirm(ctx, func(ctx context.Context) (found stored, _ error) {
-		row, err := s.cfg.Rows.Get(ctx, key)
-		switch {
-		case errors.Is(err, store.ErrNotFound):
-			return found, social.Errorf(social.NotFound, "this token has no push subscription")
-		case err != nil:
-			return found, fmt.Errorf("read a push subscription: %w", err)
-		}
-		for _, b := range row.Births {
-			found.births = append(found.births, b.Dot)
-		}
-		found.PushRecord, err = schema.DecodeDocument[schema.PushRecord](row)
-		return found, err
-	})
+func (s *Service) record(ctx context.Context, key store.Key) (found stored, _ error) {
+	row, err := s.cfg.Rows.Get(ctx, key)
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return found, social.Errorf(social.NotFound, "this token has no push subscription")
+	case err != nil:
+		return found, fmt.Errorf("read a push subscription: %w", err)
+	}
+	for _, b := range row.Births {
+		found.births = append(found.births, b.Dot)
+	}
+	found.PushRecord, err = schema.DecodeDocument[schema.PushRecord](row)
+	return found, err
 }
 
 func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {

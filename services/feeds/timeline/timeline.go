@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"slices"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -183,7 +182,7 @@ func (s *Service) entriesOf(ctx context.Context, who social.Identity, f social.P
 	if f.Followed {
 		return func(ctx context.Context, u *union) error { return s.home(ctx, who, u) }, nil
 	}
-	members, err := consistency.Confirm(ctx, func(ctx context.Context) ([]string, error) { return s.members(ctx, who.User, f.List) })
+	members, err := s.members(ctx, who.User, f.List)
 	return func(ctx context.Context, u *union) error { return s.merge(ctx, u, u.postsBy(members)) }, err
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
@@ -41,7 +40,7 @@ func (a *Applications) Authenticate(ctx context.Context, text string) (Key, erro
 		return Key{}, errNoKey
 	}
 	d := describe(k)
-	rows, err := consistency.GetConfirmed(ctx, a.Rows, append(revocationsOf(d), schema.ApplicationKey(schema.KeyKnown, d.ID))...)
+	rows, err := a.Rows.GetMany(ctx, append(revocationsOf(d), schema.ApplicationKey(schema.KeyKnown, d.ID)))
 	if err != nil {
 		return Key{}, fmt.Errorf("check the key of %s: %w", k.Application, err)
 	}
@@ -132,7 +131,8 @@ func (a *Applications) record(ctx context.Context, d social.ApplicationKey) erro
 			ms = append(ms, store.Mutation{Key: listing(old).Key, Op: store.Remove}, store.Mutation{Key: revocationsOf(old)[0], Op: store.Remove})
 		}
 	}
-	return consistency.WriteEverywhere(ctx, a.Rows, store.Write{Mutations: ms})
+	_, err = a.Rows.Write(ctx, store.Write{Mutations: ms})
+	return err
 }
 
 func listing(d social.ApplicationKey) store.Mutation {
@@ -190,7 +190,7 @@ func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]so
 		revoked[i].Revoked = true
 		ms = append(ms, store.Mutation{Key: revocationsOf(revoked[i])[0], Op: store.Put, Value: schema.Document(a.Now())})
 	}
-	if err := consistency.WriteEverywhere(ctx, a.Rows, store.Write{Mutations: ms}); err != nil {
+	if _, err := a.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 		return nil, fmt.Errorf("revoke keys: %w", err)
 	}
 	return revoked, nil

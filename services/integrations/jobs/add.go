@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/services/accounts/access"
 	"grapevine/services/platform/consistency"
@@ -248,7 +249,10 @@ func (s *Service) findExisting(ctx context.Context, b batch, records []schema.Jo
 			existing[i], err = s.withKey(ctx, b.who, j.Queue, j.Key)
 		}
 		if err == nil && existing[i].ID == "" && j.Once != (store.Key{}) {
-			existing[i], err = s.get(ctx, b.who, j.ID)
+			var rows []crdt.Row // Get would ask a majority about each new job
+			if rows, err = s.cfg.Rows.GetMany(ctx, []store.Key{schema.Job(b.who.User, j.ID)}); err == nil && rows[0].Exists() {
+				existing[i], err = s.Get(ctx, b.who, j.ID)
+			}
 		}
 		if err != nil && social.KindOf(err) != social.NotFound {
 			return err
@@ -268,7 +272,7 @@ func (s *Service) withKey(ctx context.Context, who social.Identity, queue, key s
 		return social.Job{}, fmt.Errorf("read the key of a job: %w", err)
 	}
 	last, _ := row.Last()
-	j, err := s.get(majority, who, string(last.Value))
+	j, err := s.Get(majority, who, string(last.Value))
 	if social.KindOf(err) == social.NotFound || err == nil && j.State != social.JobWaiting {
 		// A network split may have left behind the key of a job that is no longer waiting.
 		_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{

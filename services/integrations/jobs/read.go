@@ -14,10 +14,6 @@ import (
 
 // Get returns one of who's jobs, or NotFound.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.Job, error) {
-	return consistency.Confirm(ctx, func(ctx context.Context) (social.Job, error) { return s.get(ctx, who, id) })
-}
-
-func (s *Service) get(ctx context.Context, who social.Identity, id string) (social.Job, error) {
 	j, err := s.record(ctx, who, id)
 	if err != nil {
 		return social.Job{}, err
@@ -65,11 +61,7 @@ func (s *Service) record(ctx context.Context, who social.Identity, id string) (s
 
 // latest is like record, but reads from a majority of the owners if one is reachable.
 func (s *Service) latest(ctx context.Context, who social.Identity, id string) (schema.JobRecord, error) {
-	j, err := s.record(consistency.Majority(ctx), who, id)
-	if errors.Is(err, store.ErrUnavailable) {
-		return s.record(ctx, who, id)
-	}
-	return j, err
+	return consistency.Latest(ctx, func(ctx context.Context) (schema.JobRecord, error) { return s.record(ctx, who, id) })
 }
 
 // shown returns a job in its API form. Leased is the end of its lease, or zero if it has none.

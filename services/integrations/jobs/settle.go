@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -105,7 +104,7 @@ func truncate(text string) string {
 
 // settle ends a lease. End changes the job, and returns the event to be counted.
 func (s *Service) settle(ctx context.Context, who social.Identity, id, lease string, end func(*schema.JobRecord, time.Time) string) (social.Job, error) {
-	j, err := consistency.Confirm(ctx, func(ctx context.Context) (schema.JobRecord, error) { return s.record(ctx, who, id) })
+	j, err := s.record(ctx, who, id)
 	if err != nil {
 		return social.Job{}, err
 	}
@@ -157,7 +156,7 @@ func (s *Service) Extend(ctx context.Context, who social.Identity, id, lease str
 	if err := checkSeconds(by); err != nil {
 		return social.Job{}, err
 	}
-	j, err := consistency.Confirm(ctx, func(ctx context.Context) (schema.JobRecord, error) { return s.record(ctx, who, id) })
+	j, err := s.record(ctx, who, id)
 	if err != nil {
 		return social.Job{}, err
 	}

@@ -157,7 +157,7 @@ func (s *Service) RevokeToken(ctx context.Context, who social.Identity, queue, i
 	}
 	err := store.ErrNotFound
 	if _, ok := social.SlotOf(id); ok {
-		err = consistency.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{
+		_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
 			{Key: schema.WorkerToken(who.User, queue, id), Op: store.Remove, If: store.IfExists},
 		}})
 	}

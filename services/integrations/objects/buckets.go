@@ -177,7 +177,7 @@ func (s *Service) Buckets(ctx context.Context, owner string) ([]social.Bucket, e
 // SetBucket sets a field of a bucket's row; an empty value removes it. It waits for all reachable
 // owners, since requests read a bucket and its policy from any of them.
 func (s *Service) SetBucket(ctx context.Context, b social.Bucket, field uint8, value []byte) error {
-	err := consistency.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{{
+	_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{
 		Key: schema.Bucket(b.Owner, b.Name), Op: store.Update, If: store.IfExists,
 		Fields: []store.FieldValue{{ID: field, Value: value}},
 	}}})
@@ -200,7 +200,8 @@ func (s *Service) DeleteBucket(ctx context.Context, b social.Bucket) error {
 		case len(some) > 0:
 			return ErrNotEmpty
 		}
-		return consistency.WriteEverywhere(tx, s.cfg.Rows, store.Write{Mutations: []store.Mutation{{Key: schema.Bucket(b.Owner, b.Name), Op: store.Remove}}})
+		_, err := s.cfg.Rows.Write(tx, store.Write{Mutations: []store.Mutation{{Key: schema.Bucket(b.Owner, b.Name), Op: store.Remove}}})
+		return err
 	})
 	if err != nil {
 		return err

@@ -154,9 +154,10 @@ func (s *Service) RevokeKey(ctx context.Context, who social.Identity, ref, acces
 	if !ok || len(id) != suffixLength {
 		return social.Errorf(social.NotFound, "you have no access key %.40q", accessKey)
 	}
-	return consistency.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Mutations: []store.Mutation{
+	_, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{
 		{Key: schema.AccessKey(who.User, id), Op: store.Remove},
 	}})
+	return err
 }
 
 // Authenticate returns the account and the signing secret of an access key, or NotFound.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
@@ -69,7 +68,7 @@ func (s *Service) Invite(ctx context.Context, code string) (social.Invite, error
 	if _, isOurs := social.SlotOf(key.Sort); !isOurs {
 		key = schema.Invite(schema.ForeignInvite(code))
 	}
-	rows, err := consistency.GetConfirmed(ctx, s.Rows, key)
+	rows, err := s.Rows.GetMany(ctx, []store.Key{key})
 	if err != nil {
 		return social.Invite{}, fmt.Errorf("read an invitation: %w", err)
 	}
