@@ -236,7 +236,8 @@ func (k *Keeper) storeRow(ctx context.Context, s state) error {
 	defer cancel()
 	secret := s.latest().Secret
 	value := k.seal(state{History: s.History, Phase: done}, secret, inRow)
-	return consistency.WriteEverywhere(ctx, k.cluster.Rows(), store.Write{Mutations: []store.Mutation{{Key: schema.Keyring(secret.ID()), Op: store.Put, Value: value}}})
+	_, err := k.cluster.Rows().Write(ctx, store.Write{Mutations: []store.Mutation{{Key: schema.Keyring(secret.ID()), Op: store.Put, Value: value}}})
+	return err
 }
 
 // LoadRows adds the earlier secrets that the rows hold, as they do after a restore.
