@@ -36,6 +36,8 @@ type Frame struct {
 	// Head has the title and the tags for previews. Intro is shown by browsers without JavaScript.
 	// Both have defaults.
 	Head, Intro template.HTML
+	// Entries, unless empty, replaces the tags that load the app's files, to load those of another build.
+	Entries string
 }
 
 func (f Frame) fill(page []byte) []byte {
@@ -43,7 +45,11 @@ func (f Frame) fill(page []byte) []byte {
 	if f.Apart {
 		root += " data-apart"
 	}
+	if f.Entries != "" {
+		page = entryTag.ReplaceAll(page, nil)
+	}
 	return []byte(strings.NewReplacer(
+		"</head>", f.Entries+"</head>",
 		`<html lang="en"`, root,
 		"<!--head-->", string(cmp.Or(f.Head, "<title>Grapevine</title>")),
 		"<!--intro-->", string(cmp.Or(f.Intro, `<p class="empty">This site needs JavaScript.</p>`)),

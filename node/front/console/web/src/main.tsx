@@ -13,6 +13,7 @@ import { announceNotifications } from './notifications/announce';
 import { startOffline } from './offline/start';
 import { App } from './shell/app';
 import { onKey } from './shell/keys';
+import { explainMissingScripts } from './shell/outdated';
 import { match } from './shell/routes';
 import { applyTheme } from './shell/theme';
 import { community, isShutOut, loadCommunity } from './store/community';
@@ -40,6 +41,7 @@ async function loadShared() {
 
 async function start() {
   applyTheme();
+  explainMissingScripts();
   const shared = loadShared();
   // A first visit must learn whether the community is for members only. Later ones have that stored.
   const isKnown = viewerID.peek() || 'members_only' in community.peek().settings;

@@ -8,6 +8,7 @@ import { place, restoreScroll } from '../core/router';
 import { viewerID } from '../core/session';
 import { isShutOut } from '../store/community';
 import { Empty, Loading, Page, Pending } from '../ui/page';
+import { isOutdated } from './outdated';
 import { loginView, match, type Route, type View } from './routes';
 
 const NotFound = () => (
@@ -18,10 +19,19 @@ const NotFound = () => (
   </Page>
 );
 
-// The script may be gone after an upgrade of the server, and browsers do not retry an import. A reload mends both.
+// Browsers do not retry an import, so trying again takes a reload.
 const Broken = ({ error }: { error: unknown }) => <Pending value={{ error, reload: async () => location.reload() }} />;
 
 const Unavailable = () => <Broken error={t('Cannot reach the server. Check your connection and try again.')} />;
+
+const keyAtLoad = place.peek().key;
+
+/** Reports whether to reload for a view whose script is missing. Not twice in a row, and not once the reader has moved on. */
+async function shouldReload(key: string) {
+  const [load] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[];
+  const isFirstAfterReload = load?.type === 'reload' && key === keyAtLoad;
+  return !isFirstAfterReload && (await isOutdated()) && key === place.peek().key;
+}
 
 const loaded = signal(new Map<Route['view'], View | undefined>());
 
@@ -33,7 +43,8 @@ function resolve(view: Route['view']) {
   };
   if (!loaded.value.has(view)) {
     loaded.value.set(view, undefined);
-    view.load().then(keep, () => keep(Unavailable));
+    const { key } = place.peek();
+    view.load().then(keep, async () => ((await shouldReload(key)) ? location.reload() : keep(Unavailable)));
   }
   return loaded.value.get(view);
 }
