@@ -22,6 +22,7 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/node/front/activitypub"
+	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
 	"grapevine/node/front/mastodon"
 	"grapevine/node/front/pages"
@@ -302,6 +303,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Moderation: moderators, Emoji: n.emoji, Foreign: n.foreign,
 	})
 	api.Pages = site
+	api.Builds = console.NewBuilds(console.Cluster{Self: n.deps.Transport.Self(), Members: n.deps.Members, Get: gw.Get})
+	n.parts.add("the web app of the previous release", until(func(ctx context.Context) { api.Builds.Run(ctx, n.log) }))
 	v1, err := httpapi.New(api)
 	if err != nil {
 		return err

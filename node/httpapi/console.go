@@ -23,9 +23,18 @@ func (a *api) consoleRoutes() {
 		panic(err) // they are embedded
 	}
 	a.mux.HandleFunc("GET /{$}", a.serveConsole)
-	for path, file := range files {
-		a.mux.Handle("GET "+path, file)
+	for path := range files {
+		a.mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) { a.serveConsoleFile(w, r) })
 	}
+}
+
+// serveConsoleFile serves a file of this build or of a peer's, and reports whether there is one.
+func (a *api) serveConsoleFile(w http.ResponseWriter, r *http.Request) bool {
+	file := a.Builds.File(r, exchangeOf(r.Context()).FromPeer())
+	if file != nil {
+		file.ServeHTTP(w, r)
+	}
+	return file != nil
 }
 
 func (a *api) serveConsole(w http.ResponseWriter, r *http.Request) {
@@ -34,6 +43,9 @@ func (a *api) serveConsole(w http.ResponseWriter, r *http.Request) {
 		frame = a.Pages.Introduce(exchangeOf(r.Context()).Exchange)
 	}
 	frame.Apart = adminOf(r.Context()) != ""
+	if !exchangeOf(r.Context()).FromPeer() {
+		frame.Entries = a.Builds.Entries(r.Context())
+	}
 	a.consolePage.Serve(w, r, frame)
 }
 

@@ -73,6 +73,8 @@ type Config struct {
 	Signer *media.Signer
 	// Pages, when not nil, describes the community at /, and answers browsers that ask for an unknown path.
 	Pages Pages
+	// Builds, when not nil, has the web app of nodes that run another build.
+	Builds *console.Builds
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
 	Faults   Faults
 	Rotation Rotation
@@ -193,6 +195,9 @@ func (a *api) routes() {
 func (a *api) noRoute(w http.ResponseWriter, r *http.Request) {
 	if isRead(r) && console.IsView(r.URL.Path) {
 		a.serveConsole(w, r)
+		return
+	}
+	if isRead(r) && console.IsFile(r.URL.Path) && a.serveConsoleFile(w, r) {
 		return
 	}
 	x, allowed := exchangeOf(r.Context()), strings.Join(a.methods(r), ", ")

@@ -209,6 +209,27 @@ func (x *Exchange) relay(answer []byte) bool {
 	return true
 }
 
+// Get returns the body with which another node answers a visitor's GET, or an error unless the
+// status is 200. It needs Config.Cluster.
+func (g *Gateway) Get(ctx context.Context, node p2p.NodeID, target string) ([]byte, error) {
+	message, _ := cbor.Marshal(forwardedRequest{Method: http.MethodGet, Target: target, Header: http.Header{}}) // it can be encoded
+	var reply forwardedReply
+	answer, err := g.forwarder.Transport.Call(ctx, node, protoForward, message)
+	if err == nil {
+		err = g.forwarder.decoder.Unmarshal(answer, &reply)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("getting %s: %w", target, err)
+	}
+	if reply.Status != http.StatusOK {
+		return nil, fmt.Errorf("getting %s: status %d", target, reply.Status)
+	}
+	return reply.Body, nil
+}
+
+// FromPeer reports whether another node has sent the request.
+func (x *Exchange) FromPeer() bool { return x.inbound != nil }
+
 // inbound is a forwarded request on the node that serves it, and the http.ResponseWriter that
 // collects its reply.
 type inbound struct {
