@@ -1,0 +1,230 @@
+package console_test
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	"github.com/fxamacker/cbor/v2"
+
+	"grapevine/node"
+	"grapevine/node/config"
+	"grapevine/node/front/console"
+	"grapevine/p2p"
+	"grapevine/p2p/simnet"
+	"grapevine/services/accounts/users"
+	"grapevine/store/memdb"
+)
+
+// otherBuild serves the app with other names for its scripts, and another style sheet. It answers 404
+// for the scripts of this build.
+func otherBuild(t *testing.T) http.Handler {
+	const sheet = "/console/console.css"
+	own, _ := console.Files() // serve checks the error
+	var pairs []string
+	for name := range own {
+		if strings.Contains(name, "/hashed/") {
+			pairs = append(pairs, path.Base(name), "other-"+path.Base(name))
+		}
+	}
+	style := serve(t, sheet).Body.String() + ":root{--build:other}"
+	digest, page := sha256.Sum256([]byte(style)), serve(t, "/").Body.String()
+	pairs = append(pairs, regexp.MustCompile(`css\?\w+`).FindString(page), fmt.Sprintf("css?%x", digest[:6]), "version:`", "version:`other")
+	rename := strings.NewReplacer(pairs...).Replace
+	integrity := func(content string) string {
+		sum := sha256.Sum256([]byte(content))
+		return base64.StdEncoding.EncodeToString(sum[:])
+	}
+
+	files, worker := map[string]http.Handler{}, rename(serve(t, console.WorkerPath).Body.String())
+	for name := range own {
+		before := serve(t, name).Body.String()
+		after := rename(before)
+		if name == sheet {
+			after = style
+		}
+		files[rename(name)] = console.Asset(strings.TrimPrefix(name, console.Prefix), []byte(after))
+		worker = strings.ReplaceAll(worker, integrity(before), integrity(after))
+	}
+	files[console.WorkerPath] = console.Asset("sw.js", []byte(worker))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch file := files[r.URL.Path]; {
+		case file != nil:
+			file.ServeHTTP(w, r)
+		case console.IsView(r.URL.Path):
+			console.Asset("index.html", []byte(rename(page))).ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// mix is five nodes behind a round-robin proxy. Some stand for the previous release: they are Older,
+// and answer clients and peers with otherBuild.
+type mix struct {
+	fixture
+	ids   []p2p.NodeID
+	other http.Handler
+	old   atomic.Int32 // how many, from the first
+}
+
+func (m *mix) isOld(id p2p.NodeID) bool { return slices.Contains(m.ids[:m.old.Load()], id) }
+
+func isOfApp(r *http.Request) bool { return console.IsView(r.URL.Path) || console.IsFile(r.URL.Path) }
+
+type plainMembers = p2p.Members
+
+type mixedMembers struct {
+	plainMembers
+	mix *mix
+}
+
+func (m mixedMembers) Members() []p2p.Member {
+	all := slices.Clone(m.plainMembers.Members())
+	for i := range all {
+		all[i].Older = m.mix.isOld(all[i].ID)
+	}
+	return all
+}
+
+type mixedTransport struct {
+	p2p.Transport
+	mix *mix
+}
+
+func (t mixedTransport) Handle(protocol string, h p2p.Handler) {
+	t.Transport.Handle(protocol, func(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+		var request struct {
+			Target string `cbor:"2,keyasint"`
+		}
+		if strings.Contains(protocol, "gateway/forward") && t.mix.isOld(t.Self()) && cbor.Unmarshal(message, &request) == nil {
+			if w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, request.Target, nil); isOfApp(r) {
+				t.mix.other.ServeHTTP(w, r)
+				return cbor.Marshal(map[int]any{1: w.Code, 2: w.Header(), 3: w.Body.Bytes()})
+			}
+		}
+		return h(ctx, from, message)
+	})
+}
+
+func newMix(t *testing.T, old int32) *mix {
+	m := &mix{fixture: fixture{browser: chromium(t)}, ids: []p2p.NodeID{"a", "b", "c", "d", "e"}, other: otherBuild(t)}
+	m.old.Store(old)
+	net := simnet.New(simnet.Options{Seed: 1, MaxDelay: time.Millisecond})
+	t.Cleanup(func() { net.Close() })
+	var nodes []*node.Node
+	for i, id := range m.ids {
+		cfg, link := config.Default("unused"), net.Join(id, p2p.Addrs{})
+		if cfg.PartitionBits = 3; i > 0 {
+			cfg.Join = []string{"a:7402"}
+		}
+		n, err := node.Assemble(cfg, node.Deps{
+			Engine: memdb.New(), Transport: mixedTransport{link.Transport(), m}, Broadcaster: link.Broadcaster(), Members: mixedMembers{link.Members(), m},
+			Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
+		}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { n.Close() })
+		nodes = append(nodes, n)
+	}
+	for begun := time.Now(); slices.ContainsFunc(nodes, func(n *node.Node) bool { return !n.Active() }); time.Sleep(10 * time.Millisecond) {
+		if time.Since(begun) > waitTimeout {
+			t.Fatal("a node never became active")
+		}
+	}
+
+	var turns, pages atomic.Int32
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("first") { // so that each node serves one of five first visits
+			turns.Store(pages.Add(1))
+		}
+		if i := int(turns.Add(1)) % len(nodes); m.isOld(m.ids[i]) && isOfApp(r) {
+			m.other.ServeHTTP(w, r)
+		} else {
+			nodes[i].Handler().ServeHTTP(w, r)
+		}
+	}))
+	t.Cleanup(func() { front.CloseClientConnections(); front.Close() })
+	m.v = &testCluster{urls: []string{front.URL}}
+	return m
+}
+
+// runsOther waits until the script and the style sheet are both of the other build or, if is is false, both of this one.
+func (p *tab) runsOther(is bool) {
+	p.t.Helper()
+	p.until(fmt.Sprintf(`[document.scripts[0].src, getComputedStyle(document.body).getPropertyValue('--build')].every(s => s.includes('other') === %t)`, is))
+}
+
+// withoutWorker opens Home as on plain HTTP, where a tab has only the scripts that it has used.
+func (m *mix) withoutWorker(a *account) *tab {
+	x, proxied := newProxy(a.t, a.url), *a
+	x.inject(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if r.URL.Path == console.WorkerPath {
+			node = http.NotFoundHandler()
+		}
+		node.ServeHTTP(w, r)
+	})
+	proxied.url = x.URL
+	p := m.page(&proxied, "/home")
+	p.shows("#live", "live")
+	p.run(`window.isSamePage = true`)
+	return p
+}
+
+func TestAppSurvivesAMixOfBuilds(t *testing.T) {
+	t.Parallel()
+	m := newMix(t, 4)
+	for _, old := range []int32{4, 1} {
+		m.old.Store(old)
+		t.Run(fmt.Sprintf("first visits work with %d of 5 nodes old", old), func(t *testing.T) {
+			var p *tab
+			for range m.ids {
+				p = open(m.browser, t, m.v.urls[0]+"/healthz")
+				p.run(`localStorage.setItem('language', 'de')`)
+				p.do(chromedp.Navigate(m.v.urls[0] + "/login?first"))
+				p.visible("#login")
+				p.until(`document.documentElement.lang === 'de'`)
+				p.runsOther(true)
+				p.checkNoErrors()
+			}
+			p.awaitWorker()
+		})
+	}
+	t.Run("an open tab gets its scripts after the upgrade", func(t *testing.T) {
+		p := m.withoutWorker(m.join(t, "stayer"))
+		m.old.Store(0)
+		p.goTo("/settings/notifications")
+		p.visible("#push")
+		p.until(`window.isSamePage`)
+		p.reload()
+		p.runsOther(false)
+	})
+	t.Run("after a rollback, an open tab reloads for a view but not for a dialog", func(t *testing.T) {
+		m.old.Store(0)
+		p := m.withoutWorker(m.join(t, "returner"))
+		p.runsOther(false)
+		m.old.Store(5)
+		p.fill("#post-text", "half a thought")
+		p.click(".toolbar [aria-haspopup=dialog]")
+		p.shows("#say", "Reload the page")
+		p.until(`window.isSamePage`)
+		p.click(`nav a[href="/notifications"]`)
+		p.shows("h1", "Notifications")
+		p.runsOther(true)
+		p.goTo("/home")
+		p.has("#post-text", "half a thought")
+	})
+}
