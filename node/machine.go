@@ -61,6 +61,9 @@ type Machine struct {
 	pair            *certificate                // nil without --tls-cert
 	certs           *certs.Manager              // nil without --acme
 	https, redirect net.Listener                // the public listeners of --acme
+
+	// Metrics has the registries that /metrics serves.
+	Metrics prometheus.Gatherers
 }
 
 // New opens the data directory, binds all addresses, and starts a node. The node joins
@@ -88,6 +91,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	deps.AccessFile = filepath.Join(cfg.Data, "members-only")
 	deps.RosterFile = filepath.Join(cfg.Data, "roster.json")
 	deps.Process, deps.Usage = processMetrics()
+	m.Metrics = append(prometheus.Gatherers{metrics}, deps.Process...)
 	_, err := cfg.FindSecret()
 	deps.SecretGiven = err == nil
 	if deps.Secret, err = cfg.LoadSecret(); err != nil {
