@@ -19,7 +19,7 @@ var choices = map[string]int{
 	"consistency.Latest":          13,
 	"consistency.LatestOf":        2,
 	"consistency.Majority":        39,
-	"consistency.WriteEverywhere": 14,
+	"consistency.WriteEverywhere": 11,
 	"store.All":                   2,
 	"store.Everyone":              2,
 	"store.Quorum":                2,

@@ -174,7 +174,7 @@ func (s *Service) revive(ctx context.Context, in social.AccountRestore, user, cr
 
 	// Until every owner has this, fan-out would remove what is restored.
 	undo := store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.Departed(in.Account), Op: store.Remove}}}
-	if err := consistency.WriteEverywhere(ctx, s.Store, undo); err != nil {
+	if _, err := s.Store.Write(ctx, undo); err != nil {
 		return 0, fmt.Errorf("undo the deletion of %s: %w", in.Account, err)
 	}
 	group, blocking := errgroup.WithContext(ctx)

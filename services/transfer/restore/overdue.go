@@ -192,7 +192,8 @@ func (s *Service) SettleOverdue(ctx context.Context, q social.OverdueQuery, drop
 				if wasHeld {
 					count.Add(1)
 				}
-				return consistency.WriteEverywhere(ctx, s.Store, store.Write{Mutations: []store.Mutation{{Key: w.key, Op: store.Remove}}})
+				_, err = s.Store.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: w.key, Op: store.Remove}}})
+				return err
 			})
 		}
 		if err := group.Wait(); err != nil {

@@ -190,7 +190,7 @@ func (s *Service) configure(ctx context.Context, patch social.SettingsPatch) err
 // save stores the takeover, and returns once all nodes apply it.
 func (s *Service) save(ctx context.Context, t schema.Takeover, further ...store.Mutation) error {
 	w := store.Write{Serial: true, Mutations: append(further, store.Mutation{Key: schema.TakeoverSetting(), Op: store.Put, Value: schema.Document(t)})}
-	if err := consistency.WriteEverywhere(ctx, s.Rows, w); err != nil {
+	if _, err := s.Rows.Write(ctx, w); err != nil {
 		return fmt.Errorf("write the state of the takeover: %w", err)
 	}
 	return errors.Join(s.Policy.Refresh(ctx), policy.AwaitNodes(ctx))
