@@ -125,6 +125,9 @@ type Member struct {
 	Addrs Addrs
 	Alive bool
 	Edge  bool // it announces that it stores no data
+	// Older means that the node runs the previous release. It chooses the web app to serve; what may be
+	// written depends on the cluster version.
+	Older bool
 	// Refused means that the node is running a release that is too old for the cluster. It is not Alive.
 	Refused bool
 }

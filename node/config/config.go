@@ -20,7 +20,7 @@ type Config struct {
 	Data   string `name:"data" placeholder:"DIR" help:"Directory for the node's data. It is created if missing."`
 	Name   string `name:"name" placeholder:"NAME" help:"Name of this node. Defaults to the host name."`
 	HTTP   string `name:"http" default:"127.0.0.1:7400" placeholder:"HOST:PORT" help:"Address of the HTTP API. It is not encrypted unless --tls-cert is set: without that, keep it on loopback or behind a TLS proxy."`
-	Admin  string `name:"admin" placeholder:"HOST:PORT" help:"Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then served only there: /v1/cluster, /metrics, /debug and the console's cluster page. Set it if --http is publicly reachable. By default --http serves everything."`
+	Admin  string `name:"admin" placeholder:"HOST:PORT" help:"Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then served only there: /v1/cluster, /metrics, /debug and the web app's cluster page. Set it if --http is publicly reachable. By default --http serves everything."`
 	P2P    string `name:"p2p" default:"0.0.0.0:7401" placeholder:"HOST:PORT" help:"Address for data between nodes, encrypted. 0.0.0.0 means all addresses, IPv4 and IPv6."`
 	Gossip string `name:"gossip" default:"0.0.0.0:7402" placeholder:"HOST:PORT" help:"Address for failure detection between nodes, TCP and UDP, encrypted."`
 
@@ -58,7 +58,7 @@ type Config struct {
 	SMTP             string `name:"smtp" placeholder:"URL" help:"SMTP server for email such as password resets: smtp://USER@HOST:587, which must support STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default email is written to the log, so anyone who can read the log can reset passwords."`
 	SMTPPasswordFile string `name:"smtp-password-file" placeholder:"FILE" help:"File with the password of the user in --smtp."`
 	MailFrom         string `name:"mail-from" placeholder:"ADDRESS" help:"Sender of email, such as 'Our Town <hello@example.org>'."`
-	MailTemplates    string `name:"mail-templates" placeholder:"DIR" help:"Directory with custom email templates: confirm.txt, reset.txt or moderated.txt. Each is a Go template whose first line is the subject."`
+	MailTemplates    string `name:"mail-templates" placeholder:"DIR" help:"Directory with custom email templates: confirm.txt, reset.txt, moderated.txt or security.txt. Each is a Go template whose first line is the subject."`
 	PublicURL        string `name:"public-url" placeholder:"URL" help:"Public URL of the cluster, such as https://social.example.org, used for links in email and in the Mastodon API. Without it, emails contain only codes."`
 
 	BackupTo           string        `name:"backup-to" placeholder:"DIR" help:"Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. Use the same value on all nodes; one of them takes each backup. Bucket credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add ?endpoint=URL. Off by default."`

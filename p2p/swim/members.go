@@ -182,7 +182,7 @@ func (s *Swim) recordAlive(n *memberlist.Node) {
 		old.accused = false // the same process has refuted it
 		return
 	}
-	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: !s.tooOld(d), Refused: s.tooOld(d), Edge: d.edge}
+	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: !s.tooOld(d), Refused: s.tooOld(d), Edge: d.edge, Older: d.release == previousRelease}
 	s.members[id] = &member{Member: known, description: d, meta: string(n.Meta), roundTrip: assumedRoundTrip}
 	s.names[addrs.Gossip] = id
 	if known.Refused {

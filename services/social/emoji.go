@@ -17,9 +17,9 @@ type EmojiPatch struct {
 
 // Limits of custom emoji.
 const (
-	MaxEmoji      = 2000 // of a community
-	MaxEmojiBytes = 256 << 10
-	MaxShortcode  = 128 // characters
+	MaxEmoji      = 2000      // of a community
+	MaxEmojiBytes = 256 << 10 // of an image
+	MaxShortcode  = 128       // characters
 )
 
 // The entries of the audit log for custom emoji. Their reason names the emoji.

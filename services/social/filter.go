@@ -97,13 +97,13 @@ type ContentFilterPatch struct {
 
 // Limits of a filter's texts, in characters.
 const (
-	MaxFilterTitle = 256
-	MaxKeyword     = 512
+	MaxFilterTitle = 256 // a title
+	MaxKeyword     = 512 // one keyword
 )
 
 // Limits per account.
 const (
-	MaxContentFilters = 200
+	MaxContentFilters = 200  // filters
 	MaxFilterEntries  = 1000 // keywords and posts of all filters together
 	MaxMutedThreads   = 1000 // beyond that, the oldest threads are unmuted
 )

@@ -126,30 +126,30 @@ const (
 
 // Limits of jobs. MaxWaitingJobs is approximate, because each node counts a queue only now and then.
 const (
-	MaxQueues          = 100 // of an account
-	MaxQueueName       = 64
-	MaxSchedules       = 100       // of a queue
-	MaxWaitingJobs     = 1_000_000 // in a queue
-	MaxLeasedJobs      = 10_000    // of a queue
-	MaxJobPayload      = 60_000    // bytes
-	MaxJobResult       = 16_000    // bytes
-	MaxJobError        = 1000      // bytes kept
-	MaxJobErrors       = 20        // failed attempts kept per job
-	MaxJobsAdded       = 100       // per request
-	MaxWorkerTokens    = 100       // of a queue
-	MaxJobKey          = 128       // bytes
-	MaxJobPriority     = 100       // the minimum is the negative of this
-	MaxJobAttempts     = 100
-	DefaultJobAttempts = 10
-	MaxJobsLeased      = 100 // per request
-	MaxLeaseSeconds    = 12 * 60 * 60
-	MaxLeaseWait       = 60      // seconds
-	MaxFinishedJobs    = 10_000  // done jobs kept per queue
-	MaxDeadJobs        = 100_000 // kept per queue
-	MaxCountedJobs     = 100_000 // waiting jobs counted per queue, in the list of queues
+	MaxQueues          = 100          // of an account
+	MaxQueueName       = 64           // characters
+	MaxSchedules       = 100          // of a queue
+	MaxWaitingJobs     = 1_000_000    // in a queue
+	MaxLeasedJobs      = 10_000       // of a queue
+	MaxJobPayload      = 60_000       // bytes
+	MaxJobResult       = 16_000       // bytes
+	MaxJobError        = 1000         // bytes kept
+	MaxJobErrors       = 20           // failed attempts kept per job
+	MaxJobsAdded       = 100          // per request
+	MaxWorkerTokens    = 100          // of a queue
+	MaxJobKey          = 128          // bytes
+	MaxJobPriority     = 100          // the minimum is the negative of this
+	MaxJobAttempts     = 100          // of a job
+	DefaultJobAttempts = 10           // of a job that sets no number
+	MaxJobsLeased      = 100          // per request
+	MaxLeaseSeconds    = 12 * 60 * 60 // of one lease
+	MaxLeaseWait       = 60           // seconds
+	MaxFinishedJobs    = 10_000       // done jobs kept per queue
+	MaxDeadJobs        = 100_000      // kept per queue
+	MaxCountedJobs     = 100_000      // waiting jobs counted per queue, in the list of queues
 
-	MaxJobDelay = 366 * 24 * time.Hour
+	MaxJobDelay = 366 * 24 * time.Hour // how far ahead a job can be due
 	// DoneJobRetention and DeadJobRetention are how long jobs are kept after their end.
 	DoneJobRetention = 24 * time.Hour
-	DeadJobRetention = 30 * 24 * time.Hour
+	DeadJobRetention = 30 * 24 * time.Hour // for dead jobs
 )

@@ -49,7 +49,7 @@ type ListPatch struct {
 
 // Limits of lists.
 const (
-	MaxListTitle   = 256 // characters
-	MaxLists       = 100 // of an account
-	MaxListMembers = 1000
+	MaxListTitle   = 256  // characters
+	MaxLists       = 100  // of an account
+	MaxListMembers = 1000 // of a list
 )

@@ -58,8 +58,8 @@ func (m Media) IsPicture() bool { return strings.HasPrefix(m.Type, "image/") }
 
 // Limits of media. MaxDescription is in characters.
 const (
-	MaxPictures    = 4 // per post; or one video or audio file
-	MaxDescription = 10_000
+	MaxPictures    = 4      // per post; or one video or audio file
+	MaxDescription = 10_000 // the alt text of a file
 )
 
 // MediaPath is where the API serves media.

@@ -303,9 +303,9 @@ type Invite struct {
 
 // Limits of moderation.
 const (
-	MaxFilters    = 1000
-	MaxMutedWords = 100
-	MaxPhrase     = 100 // characters
+	MaxFilters    = 1000 // word filters of a community
+	MaxMutedWords = 100  // of an account
+	MaxPhrase     = 100  // characters
 	// MaxModerationNotes is the number of notes on one account.
 	MaxModerationNotes = 100
 	// NewcomerMentions is the number of accounts that a new account may mention without review.

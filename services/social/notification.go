@@ -124,12 +124,12 @@ type NewChannelMessage struct {
 
 // Limits of notifications and channels.
 const (
-	MaxNotifications  = 1000 // per user; older ones are removed
-	MaxActors         = 3    // shown per notification
-	MaxUnread         = 100  // unread notifications are counted up to this
-	MaxChannel        = 64   // characters of a channel's name
-	MaxChannels       = 100  // private ones that an account owns
-	MaxChannelMembers = 1000
+	MaxNotifications  = 1000               // per user; older ones are removed
+	MaxActors         = 3                  // shown per notification
+	MaxUnread         = 100                // unread notifications are counted up to this
+	MaxChannel        = 64                 // characters of a channel's name
+	MaxChannels       = 100                // private ones that an account owns
+	MaxChannelMembers = 1000               // of a private channel
 	MaxMessage        = 4 << 10            // bytes of a message
 	MaxChannelHistory = 500                // per channel; older ones are removed
 	ChannelHistory    = 7 * 24 * time.Hour // how long messages can be read

@@ -16,9 +16,9 @@ type AccessKey struct {
 
 // Limits on the object store.
 const (
-	MaxAccessKeys     = 20 // of an account
-	MaxBuckets        = 100
-	MaxBucketName     = 63
+	MaxAccessKeys     = 20   // of an account
+	MaxBuckets        = 100  // of an account
+	MaxBucketName     = 63   // characters
 	MaxObjectKey      = 1024 // bytes
 	MaxKeyDescription = 100  // characters
 

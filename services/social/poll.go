@@ -38,10 +38,10 @@ type PollOption struct {
 
 // Limits of a poll.
 const (
-	MaxOptions = 10
+	MaxOptions = 10  // options
 	MaxOption  = 100 // characters
 
-	MaxOptionBytes = 2500
+	MaxOptionBytes = 2500 // of an option, in JSON
 )
 
 // Poll returns the poll without votes, nil if n is.

@@ -329,14 +329,14 @@ const MaxTextBytes = 60_000
 // Limits of a post. MaxText and MaxWarning are in characters, with a link counted as at most 23.
 // A content warning may also use what the text leaves of MaxText.
 const (
-	MaxEdits    = 1000
-	MaxCount    = 100_000 // counts of likes, reposts and replies are capped at this
-	MaxText     = 5000
-	MaxWarning  = 500
-	MaxPins     = 5 // of an account
-	MaxMentions = text.MaxNames
-	MaxKey      = 128
-	MaxLanguage = 35 // bytes
+	MaxEdits    = 1000          // of a post
+	MaxCount    = 100_000       // counts of likes, reposts and replies are capped at this
+	MaxText     = 5000          // the text
+	MaxWarning  = 500           // the content warning
+	MaxPins     = 5             // of an account
+	MaxMentions = text.MaxNames // accounts that a post mentions or is addressed to
+	MaxKey      = 128           // bytes of an Idempotency-Key
+	MaxLanguage = 35            // bytes
 )
 
 // UpdatedAt returns when a post was last edited or amended, or the zero time.

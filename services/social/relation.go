@@ -75,7 +75,7 @@ type AccountNote struct {
 
 // Limits of an account's settings for another.
 const (
-	MaxFollowLanguages = 300
+	MaxFollowLanguages = 300  // languages that a follow is limited to
 	MaxAccountNote     = 2000 // characters
 )
 
@@ -100,6 +100,6 @@ type SuggestionCause struct {
 
 // Limits of graph query results.
 const (
-	MaxSuggestionNames = 3
+	MaxSuggestionNames = 3 // accounts that a suggestion names as its reason
 	MaxPathSteps       = 6 // follows on a path
 )

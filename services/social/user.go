@@ -138,9 +138,9 @@ const (
 	MaxBio         = 500
 	MaxAvatar      = 500 // bytes; also applies to the header
 
-	MaxProfileFields = 4
-	MaxFieldName     = 255
-	MaxFieldValue    = 255
+	MaxProfileFields = 4   // extra fields of a profile
+	MaxFieldName     = 255 // of such a field
+	MaxFieldValue    = 255 // of such a field
 )
 
 // Reserved reports whether a name is refused. One reason is that the account could impersonate the
