@@ -61,7 +61,8 @@ func parse(tree fs.FS, name string) (source, error) {
 }
 
 func inspectPackage(pkg string, sources []source) (violations []string) {
-	if _, ok := layerOf(pkg); !ok {
+	isImportable := slices.ContainsFunc(sources, func(s source) bool { return !s.test })
+	if _, ok := layerOf(pkg); !ok && isImportable {
 		return []string{fmt.Sprintf("%s: package %s is in no layer: "+
 			"add it to the table, so that who may import it is decided", sources[0].path, pkg)}
 	}

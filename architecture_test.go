@@ -13,7 +13,7 @@ import (
 // layers lists every package; a path that ends in /... stands for a tree. A package imports only
 // from lower layers: commands go down as function calls, and changes come back up through a change
 // log. Tests in the package itself may also import its own layer; tests in package x_test may
-// import any layer.
+// import any layer, and a directory that has only those is not listed.
 var layers = [][]string{
 	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "store/fault", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/content/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest", "testnet/pgtest"},
 	1: {"store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/content/media/pictures", "services/content/media/recordings", "services/content/media/rendition", "node/transfer/tables", "node/locales", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
@@ -23,7 +23,7 @@ var layers = [][]string{
 	5: {"services/fanout", "services/federation", "services/accounts/oauth", "services/content/media", "services/feeds/live", "services/integrations/changes", "services/transfer/bulkimport", "services/discovery/insights", "services/discovery/search", "services/discovery/search/segments", "services/integrations/webhooks", "services/feeds/push", "services/integrations/jobs", "services/integrations/jobs/builtin", "services/moderation", "node/outbound/mail", "services/content/previews", "services/integrations/objects", "node/config", "node/certs", "node/rotation", "node/upgrade", "node/founding", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/roster", "node/ops/loadgen", "node/ops/health", "node/transfer/sqlreplica", "node/transfer/dump"},
 	6: {"services/content/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "services/transfer/restore", "services/transfer/takeover"},
 	7: {"node", "node/transfer/frommastodon"},
-	8: {"testnet/...", "testnet/simcluster"},
+	8: {"testnet/...", "testnet/simcluster", "testnet/realnode"},
 	9: {"cmd/grapevine"},
 }
 
@@ -42,7 +42,7 @@ var families = [][]string{
 }
 
 // helpers are packages for tests. Only tests and other helpers may import them.
-var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest", "testnet/pgtest", "testnet/simcluster"}
+var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest", "testnet/pgtest", "testnet/simcluster", "testnet/realnode"}
 
 // boundary restricts an import to a few packages.
 type boundary struct {
@@ -196,6 +196,7 @@ func TestArchitectureCheckerAcceptsValidTrees(t *testing.T) {
 		"store/ring/p_test.go":    {Data: []byte("package p_test\n" + `import _ "grapevine/node/routing"`)},
 		"store/replica/p.go":      {Data: []byte(doc + `import _ "grapevine/store/ring"`)},
 		"store/replica/p_test.go": {Data: []byte("package p\n" + `import _ "grapevine/store/memdb"`)},
+		"services/p_test.go":      {Data: []byte("package p_test\n" + `import _ "grapevine/node"`)},
 		"testnet/main.go":         {Data: []byte(doc + `import _ "grapevine/testnet/internal/load"`)},
 		"testnet/internal/a/p.go": {Data: []byte(doc + `import _ "grapevine/node/client"`)},
 		"testdata/p.go":           {Data: []byte("not Go")},

@@ -7,6 +7,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/realnode"
 )
 
 func TestAdminAddressIsDiscoveredAndUsesTLS(t *testing.T) {
@@ -15,7 +16,7 @@ func TestAdminAddressIsDiscoveredAndUsesTLS(t *testing.T) {
 	trusted := client.WithHTTPClient(trusting(pair(t, dir, "both")))
 	cfg := config.Default(t.TempDir())
 	cfg.TLSCert, cfg.TLSKey, cfg.Admin = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem"), "127.0.0.1:0"
-	ready := machine(t, cfg)
+	ready := realnode.Start(t, cfg)
 	if name := served(t, ready.Admin); name != "both" {
 		t.Errorf("the address for operators has the certificate of %q", name)
 	}

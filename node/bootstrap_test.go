@@ -20,12 +20,14 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/services/social"
 	"grapevine/store/memdb"
+	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 // clusterOf returns the id of the cluster that a node is in, once it is ready.
 func clusterOf(t *testing.T, r config.Ready) string {
 	t.Helper()
-	c := client.New("http://"+r.HTTP, client.WithToken(mustValue(given(t, t.TempDir(), "").FindSecret()).OperatorToken()))
+	c := client.New("http://"+r.HTTP, client.WithToken(testenv.Must(given(t, t.TempDir(), "").FindSecret()).OperatorToken()))
 	defer c.Close()
 	within(t, "it is ready", func() error { return c.Ready(t.Context()) })
 	ring, err := c.Ring(t.Context())
@@ -86,12 +88,12 @@ func launch(t *testing.T, cfg config.Config, served chan<- config.Ready) {
 
 func TestNewNodeAtMembersAddressJoinsWithoutJoinFlag(t *testing.T) {
 	t.Parallel()
-	first := machine(t, given(t, t.TempDir(), "127.0.0.1:0"))
+	first := realnode.Start(t, given(t, t.TempDir(), "127.0.0.1:0"))
 	lost := freeAddr(t)
 	t.Run("a member that is lost with its disk", func(t *testing.T) {
-		machine(t, given(t, t.TempDir(), lost, first.Gossip))
+		realnode.Start(t, given(t, t.TempDir(), lost, first.Gossip))
 	})
-	second := machine(t, given(t, t.TempDir(), lost))
+	second := realnode.Start(t, given(t, t.TempDir(), lost))
 	if a, b := clusterOf(t, first), clusterOf(t, second); a != b {
 		t.Errorf("there are two clusters, %s and %s", a, b)
 	}
@@ -101,20 +103,20 @@ func TestStatusSuggestsJoinAddressAfterNodesMove(t *testing.T) {
 	t.Parallel()
 	dirs, old := []string{t.TempDir(), t.TempDir()}, []string{freeAddr(t), freeAddr(t)}
 	t.Run("together", func(t *testing.T) {
-		first := machine(t, given(t, dirs[0], old[0]))
-		second := machine(t, given(t, dirs[1], old[1], old[0]))
+		first := realnode.Start(t, given(t, dirs[0], old[0]))
+		second := realnode.Start(t, given(t, dirs[1], old[1], old[0]))
 		if a, b := clusterOf(t, first), clusterOf(t, second); a != b {
 			t.Fatalf("there are two clusters, %s and %s", a, b)
 		}
 	})
-	first := machine(t, given(t, dirs[0], freeAddr(t), old[1]))
+	first := realnode.Start(t, given(t, dirs[0], freeAddr(t), old[1]))
 	c := client.New("http://" + first.HTTP)
 	defer c.Close()
 	o, err := c.Status(t.Context())
 	if err != nil || o.Well || len(o.Problems) == 0 || !strings.Contains(o.Problems[0].Do, "--join "+first.Gossip) {
 		t.Fatalf("%+v, %v", o.Problems, err)
 	}
-	machine(t, given(t, dirs[1], freeAddr(t), first.Gossip))
+	realnode.Start(t, given(t, dirs[1], freeAddr(t), first.Gossip))
 	within(t, "all is well", func() error {
 		o, err := c.Status(t.Context())
 		if err == nil && !o.Well {
@@ -155,17 +157,17 @@ func TestFirstNodeRecordsNoProblemDuringBootstrap(t *testing.T) {
 // foundWithAccount starts a cluster that its node does not give up for another.
 func foundWithAccount(t *testing.T, dir string) {
 	t.Helper()
-	c := client.New("http://" + machine(t, given(t, dir, "127.0.0.1:0")).HTTP)
+	c := client.New("http://" + realnode.Start(t, given(t, dir, "127.0.0.1:0")).HTTP)
 	defer c.Close()
-	mustValue(c.SignUp(t.Context(), client.SignUp{Username: "ada", Password: "correct horse"}))
+	testenv.Must(c.SignUp(t.Context(), client.SignUp{Username: "ada", Password: "correct horse"}))
 }
 
 func TestNodeWithOwnClusterIsNotReadyIfJoinNamesAnother(t *testing.T) {
 	t.Parallel()
-	others := machine(t, given(t, t.TempDir(), "127.0.0.1:0"))
+	others := realnode.Start(t, given(t, t.TempDir(), "127.0.0.1:0"))
 	dir := t.TempDir()
 	t.Run("started without --join", func(t *testing.T) { foundWithAccount(t, dir) })
-	c := client.New("http://" + machine(t, given(t, dir, "127.0.0.1:0", others.Gossip)).HTTP)
+	c := client.New("http://" + realnode.Start(t, given(t, dir, "127.0.0.1:0", others.Gossip)).HTTP)
 	defer c.Close()
 	within(t, "it is not ready, and says what to do", func() error {
 		err := c.Ready(t.Context())
@@ -183,21 +185,21 @@ func TestNodeWithOwnClusterIsNotReadyIfJoinNamesAnother(t *testing.T) {
 func TestAClusterWithTheSameSecretCannotOpenAMembersOnlyCommunity(t *testing.T) {
 	t.Parallel()
 	ctx, dir := t.Context(), t.TempDir()
-	original := machine(t, given(t, t.TempDir(), "127.0.0.1:0"))
+	original := realnode.Start(t, given(t, t.TempDir(), "127.0.0.1:0"))
 	operatorAt := func(r config.Ready) *client.Client {
-		c := client.New("http://"+r.HTTP, client.WithToken(mustValue(given(t, dir, "").FindSecret()).OperatorToken()))
+		c := client.New("http://"+r.HTTP, client.WithToken(testenv.Must(given(t, dir, "").FindSecret()).OperatorToken()))
 		t.Cleanup(c.Close)
 		return c
 	}
-	mustValue(operatorAt(original).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
+	testenv.Must(operatorAt(original).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
 	t.Run("the copy starts alone", func(t *testing.T) { foundWithAccount(t, dir) })
-	other := machine(t, given(t, dir, "127.0.0.1:0", original.Gossip))
+	other := realnode.Start(t, given(t, dir, "127.0.0.1:0", original.Gossip))
 	for range 4 { // each may hear from the copy first
-		if joined := machine(t, given(t, t.TempDir(), "127.0.0.1:0", original.Gossip)); clusterOf(t, joined) != clusterOf(t, original) {
+		if joined := realnode.Start(t, given(t, t.TempDir(), "127.0.0.1:0", original.Gossip)); clusterOf(t, joined) != clusterOf(t, original) {
 			t.Fatal("a new node has joined the copy")
 		}
 	}
-	mustValue(operatorAt(other).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(false)}))
+	testenv.Must(operatorAt(other).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(false)}))
 	within(t, "the original lists only its own nodes", func() error {
 		o, err := operatorAt(original).Status(ctx)
 		if err == nil && (!o.Well || len(o.Nodes) != 5) {
@@ -207,7 +209,7 @@ func TestAClusterWithTheSameSecretCannotOpenAMembersOnlyCommunity(t *testing.T) 
 	})
 	visitor := client.New("http://" + original.HTTP)
 	defer visitor.Close()
-	if _, err := visitor.Users(ctx, firstPage); client.StatusOf(err) != http.StatusUnauthorized {
+	if _, err := visitor.Users(ctx, social.PageRequest{}); client.StatusOf(err) != http.StatusUnauthorized {
 		t.Errorf("a visitor of the original gets %v", err)
 	}
 }

@@ -3,11 +3,13 @@ package node_test
 import (
 	"net/http"
 	"testing"
+
+	"grapevine/testnet/simcluster"
 )
 
 func TestMetricsReportHitsAndSizeOfEachCache(t *testing.T) {
 	t.Parallel()
-	simulate(t, 1, lan, func(s *simulation) {
+	simcluster.Simulate(t, 1, simcluster.LAN, func(s *simcluster.Simulation) {
 		for _, cache := range []string{"tokens", "posts", "post_counts", "blocks", "relation_counts", "followers", "encoded_posts", "post_marks", "home_pages"} {
 			for _, figure := range []string{"hits_total", "misses_total", "evictions_total", "entries", "bytes"} {
 				if s.CacheMetric(0, figure, cache) != 0 {

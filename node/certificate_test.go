@@ -23,6 +23,8 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 // pair writes a new self-signed certificate for the loopback address, and its key.
@@ -62,7 +64,7 @@ func secure(t *testing.T, dir string, more ...func(*config.Config)) config.Ready
 	for _, change := range more {
 		change(&cfg)
 	}
-	return machine(t, cfg)
+	return realnode.Start(t, cfg)
 }
 
 // trusting returns an HTTP client that trusts one authority.
@@ -81,17 +83,6 @@ func served(t *testing.T, addr string) string {
 	}
 	defer conn.Close()
 	return conn.ConnectionState().PeerCertificates[0].Subject.CommonName
-}
-
-func await(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for !holds() {
-		if time.Now().After(deadline) {
-			t.Fatal("never came about: " + what)
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
 }
 
 // metricsOf returns the text of a node's metrics.
@@ -173,14 +164,14 @@ func TestValidCertificateIsReloadedAndInvalidOneIgnored(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "cert.pem"), []byte("half a file"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the failure is counted", func() bool {
+	testenv.Await(t, "the failure is counted", func() bool {
 		return strings.Contains(metricsOf(t, web, ready.URL), "grapevine_tls_reload_failures_total 1\n")
 	})
 	if got := served(t, ready.HTTP); got != "first" {
 		t.Errorf("serves %q with a bad file", got)
 	}
 	pair(t, dir, "second")
-	await(t, "the new certificate is served", func() bool { return served(t, ready.HTTP) == "second" })
+	testenv.Await(t, "the new certificate is served", func() bool { return served(t, ready.HTTP) == "second" })
 }
 
 func TestCertificateFileMayHaveBOMAndAnyOrder(t *testing.T) {

@@ -2,15 +2,14 @@ package node_test
 
 import (
 	"context"
-	"log/slog"
 	"net"
 	"slices"
 	"strconv"
-	"sync"
 	"testing"
 
-	"grapevine/node"
 	"grapevine/node/config"
+	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 // resolver returns a resolver that asks only one node.
@@ -21,36 +20,14 @@ func resolver(addr string) *net.Resolver {
 	}}
 }
 
-// stoppable starts a node that can be stopped before the test ends.
-func stoppable(t *testing.T, cfg config.Config) (config.Ready, func()) {
-	t.Helper()
-	served := make(chan config.Ready, 1)
-	cfg.OnReady = func(r config.Ready) { served <- r }
-	m, err := node.New(t.Context(), cfg, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- m.Run(ctx) }()
-	stop := sync.OnceFunc(func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Errorf("node: %v", err)
-		}
-	})
-	t.Cleanup(stop)
-	return <-served, stop
-}
-
 func TestDNSListsHealthyNodesWithSelfFirst(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
 	first.DNS = "127.0.0.1:0"
-	a := machine(t, first)
+	a := realnode.Start(t, first)
 	second := config.Default(t.TempDir())
 	second.SecretFile, second.Join = first.Data+"/secret", []string{a.Gossip}
-	b, stop := stoppable(t, second)
+	b, stop := realnode.StartStoppable(t, second)
 	names := resolver(a.DNS)
 
 	services := func() []string {
@@ -69,10 +46,10 @@ func TestDNSListsHealthyNodesWithSelfFirst(t *testing.T) {
 		}
 		return out
 	}
-	await(t, "both nodes are named, the asked one first", func() bool { return slices.Equal(services(), []string{a.HTTP, b.HTTP}) })
+	testenv.Await(t, "both nodes are named, the asked one first", func() bool { return slices.Equal(services(), []string{a.HTTP, b.HTTP}) })
 	if addrs, err := names.LookupHost(t.Context(), "grapevine."); err != nil || !slices.Equal(slices.Compact(addrs), []string{"127.0.0.1"}) {
 		t.Errorf("the name has the addresses %v, %v", addrs, err)
 	}
 	stop()
-	await(t, "the node that ended is not named any more", func() bool { return slices.Equal(services(), []string{a.HTTP}) })
+	testenv.Await(t, "the node that ended is not named any more", func() bool { return slices.Equal(services(), []string{a.HTTP}) })
 }

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"grapevine/node/config"
+	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 // readinessClient is a client of several nodes that checks readiness before each request, and does
@@ -53,15 +55,15 @@ func (h *readinessClient) get(url string) (status int, err error) {
 
 func TestGracefulStopRejectsNoClientThatChecksReadiness(t *testing.T) {
 	t.Parallel()
-	s := startCluster(t, 2, 3, "")
+	s := realnode.StartCluster(t, 2, 3, "")
 	third := config.Default(t.TempDir())
-	third.SecretFile, third.Join, third.DrainSeconds = s.secret, []string{s.nodes[0].Gossip}, 1
-	c, stop := stoppable(t, third)
+	third.SecretFile, third.Join, third.DrainSeconds = s.Secret, []string{s.Nodes[0].Gossip}, 1
+	c, stop := realnode.StartStoppable(t, third)
 	client := &readinessClient{within: time.Duration(third.DrainSeconds) * time.Second}
 	defer client.http.CloseIdleConnections()
 	over := make(chan struct{})
 	var hammers sync.WaitGroup
-	for _, n := range append(s.nodes, c) {
+	for _, n := range append(s.Nodes, c) {
 		for range 2 {
 			hammers.Go(func() {
 				for {
@@ -75,10 +77,10 @@ func TestGracefulStopRejectsNoClientThatChecksReadiness(t *testing.T) {
 			})
 		}
 	}
-	await(t, "the clients are served", func() bool { return client.served.Load() > 50 })
+	testenv.Await(t, "the clients are served", func() bool { return client.served.Load() > 50 })
 	ended := make(chan struct{})
 	go func() { defer close(ended); stop() }()
-	await(t, "the node says that it drains, and still answers", func() bool {
+	testenv.Await(t, "the node says that it drains, and still answers", func() bool {
 		resp, err := client.http.Get(c.URL + "/readyz")
 		if err != nil {
 			return false
@@ -89,7 +91,7 @@ func TestGracefulStopRejectsNoClientThatChecksReadiness(t *testing.T) {
 	})
 	<-ended
 	before := client.served.Load()
-	await(t, "the others serve on", func() bool { return client.served.Load() > before+50 })
+	testenv.Await(t, "the others serve on", func() bool { return client.served.Load() > before+50 })
 	close(over)
 	hammers.Wait()
 	client.failed.Range(func(what, _ any) bool {
@@ -102,10 +104,10 @@ func TestGracefulStopRejectsNoClientThatChecksReadiness(t *testing.T) {
 // connections. It never retries a POST that it has sent, so the node has to answer it.
 func TestRequestOnAcceptedConnectionIsAnswered(t *testing.T) {
 	t.Parallel()
-	s := startCluster(t, 2, 3, "")
+	s := realnode.StartCluster(t, 2, 3, "")
 	third := config.Default(t.TempDir())
-	third.SecretFile, third.Join, third.DrainSeconds = s.secret, []string{s.nodes[0].Gossip}, 1
-	c, stop := stoppable(t, third)
+	third.SecretFile, third.Join, third.DrainSeconds = s.Secret, []string{s.Nodes[0].Gossip}, 1
+	c, stop := realnode.StartStoppable(t, third)
 	address := strings.TrimPrefix(c.URL, "http://")
 	early, err := net.Dial("tcp", address)
 	if err != nil {
@@ -114,7 +116,7 @@ func TestRequestOnAcceptedConnectionIsAnswered(t *testing.T) {
 	defer early.Close()
 	ended := make(chan struct{})
 	go func() { defer close(ended); stop() }()
-	await(t, "the node accepts no connection", func() bool {
+	testenv.Await(t, "the node accepts no connection", func() bool {
 		// A closing listener drops SYNs, and the kernel resends one only after the node has exited.
 		late, err := net.DialTimeout("tcp", address, 50*time.Millisecond)
 		if err == nil {
@@ -142,10 +144,10 @@ func TestConnectionsDuringShutdownAreAnsweredOrRefused(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("other systems reset the connections that wait when a listener is closed")
 	}
-	s := startCluster(t, 2, 3, "")
+	s := realnode.StartCluster(t, 2, 3, "")
 	third := config.Default(t.TempDir())
-	third.SecretFile, third.Join, third.DrainSeconds = s.secret, []string{s.nodes[0].Gossip}, 1
-	c, stop := stoppable(t, third)
+	third.SecretFile, third.Join, third.DrainSeconds = s.Secret, []string{s.Nodes[0].Gossip}, 1
+	c, stop := realnode.StartStoppable(t, third)
 	var clients sync.WaitGroup
 	for range 32 {
 		clients.Go(func() {
@@ -172,6 +174,6 @@ func TestANodeThatIsAloneStopsAtOnce(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default(t.TempDir())
 	cfg.DrainSeconds = 600
-	_, stop := stoppable(t, cfg)
+	_, stop := realnode.StartStoppable(t, cfg)
 	stop() // must return at once, not after ten minutes
 }

@@ -8,16 +8,18 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 func TestEdgeNodeIsListedWhileRunningAndNotReportedDownAfterwards(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
 	first.DNS = "127.0.0.1:0"
-	owner := machine(t, first)
+	owner := realnode.Start(t, first)
 	second := config.Default(t.TempDir())
 	second.SecretFile, second.Join, second.Name, second.Edge = first.Data+"/secret", []string{owner.Gossip}, "near", true
-	edge, stop := stoppable(t, second)
+	edge, stop := realnode.StartStoppable(t, second)
 
 	ctx, asked := t.Context(), client.New(owner.URL)
 	named := func() bool {
@@ -25,7 +27,7 @@ func TestEdgeNodeIsListedWhileRunningAndNotReportedDownAfterwards(t *testing.T) 
 		_, port, _ := net.SplitHostPort(edge.HTTP)
 		return err == nil && slices.ContainsFunc(found, func(s *net.SRV) bool { return strconv.Itoa(int(s.Port)) == port })
 	}
-	await(t, "DNS names the edge node", named)
+	testenv.Await(t, "DNS names the edge node", named)
 	if _, err := client.New(edge.URL).SignUp(ctx, client.SignUp{Username: "ada", Password: "correct horse"}); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +43,7 @@ func TestEdgeNodeIsListedWhileRunningAndNotReportedDownAfterwards(t *testing.T) 
 			return n.Member.Edge && n.Member.Name == "near" && n.Health != nil && n.Health.Readiness.Ready && n.Health.Partitions.Owned == 0
 		})
 	}
-	await(t, "the status names the edge node, and all is well", func() bool { return looks(2) })
+	testenv.Await(t, "the status names the edge node, and all is well", func() bool { return looks(2) })
 	secret, err := second.LoadSecret()
 	if err != nil {
 		t.Fatal(err)
@@ -51,6 +53,6 @@ func TestEdgeNodeIsListedWhileRunningAndNotReportedDownAfterwards(t *testing.T) 
 	}
 
 	stop()
-	await(t, "all is well without the edge node", func() bool { return looks(1) })
-	await(t, "DNS does not name it any more", func() bool { return !named() })
+	testenv.Await(t, "all is well without the edge node", func() bool { return looks(1) })
+	testenv.Await(t, "DNS does not name it any more", func() bool { return !named() })
 }

@@ -11,6 +11,8 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/testnet/acmetest"
+	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 // awaitingCertificate returns the settings of a node with --acme. It gets no certificate, because
@@ -27,7 +29,7 @@ func awaitingCertificate(t *testing.T) config.Config {
 func acmeExposition(t *testing.T) (text string) {
 	t.Helper()
 	web := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	for line := range strings.Lines(metricsOf(t, web, machine(t, awaitingCertificate(t)).URL)) {
+	for line := range strings.Lines(metricsOf(t, web, realnode.Start(t, awaitingCertificate(t)).URL)) {
 		if strings.Contains(line, "grapevine_acme_") {
 			text += line
 		}
@@ -39,8 +41,8 @@ func TestDNSLeadsToThePublicPortBeforeThereIsACertificate(t *testing.T) {
 	t.Parallel()
 	cfg := awaitingCertificate(t)
 	cfg.DNS = "127.0.0.1:0"
-	names := resolver(machine(t, cfg).DNS)
-	await(t, "the node is listed with port 443", func() bool {
+	names := resolver(realnode.Start(t, cfg).DNS)
+	testenv.Await(t, "the node is listed with port 443", func() bool {
 		_, found, err := names.LookupSRV(t.Context(), "https", "tcp", "grapevine.")
 		return err == nil && len(found) == 1 && found[0].Port == 443
 	})
@@ -71,7 +73,7 @@ func TestOverviewDescribesTheCertificateFiles(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "key.pem")); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the missing key is reported", func() bool { return strings.Contains(status().Error, "key.pem") })
+	testenv.Await(t, "the missing key is reported", func() bool { return strings.Contains(status().Error, "key.pem") })
 	pair(t, dir, "second")
-	await(t, "the problem is gone", func() bool { return !status().Failing })
+	testenv.Await(t, "the problem is gone", func() bool { return !status().Failing })
 }

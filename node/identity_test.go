@@ -14,6 +14,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/config"
 	"grapevine/p2p/swim"
+	"grapevine/testnet/realnode"
 )
 
 // copiedNode returns the configuration of a node that uses a copy of a running node's data
@@ -40,10 +41,10 @@ func copiedNode(tb testing.TB, original config.Config) config.Config {
 func TestCopiedIdentityIsRejectedAtStartAndOriginalKeepsServing(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
-	ready := machine(t, first)
+	ready := realnode.Start(t, first)
 	second := config.Default(t.TempDir())
 	second.SecretFile, second.Join = first.Data+"/secret", []string{ready.Gossip}
-	machine(t, second)
+	realnode.Start(t, second)
 	outlastIdentityCheck(t)
 	_, err := node.New(t.Context(), copiedNode(t, second), slog.New(slog.DiscardHandler))
 	if !errors.Is(err, swim.ErrIdentityInUse) {
@@ -56,7 +57,7 @@ func TestCopiedIdentityIsRejectedAtStartAndOriginalKeepsServing(t *testing.T) {
 func TestIsolatedCopyStopsWhenItMeetsOriginal(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
-	ready := machine(t, first)
+	ready := realnode.Start(t, first)
 	between := config.Default(t.TempDir())
 	between.SecretFile, between.Join = first.Data+"/secret", []string{ready.Gossip}
 	between.Gossip = freeAddr(t)
@@ -72,7 +73,7 @@ func TestIsolatedCopyStopsWhenItMeetsOriginal(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	go func() { ended <- m.Run(ctx) }()
-	machine(t, between)
+	realnode.Start(t, between)
 	select {
 	case err := <-ended:
 		if !errors.Is(err, swim.ErrIdentityInUse) {

@@ -14,6 +14,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/realnode"
 )
 
 // given returns the configuration of a node that was given a secret.
@@ -43,7 +44,7 @@ func within(t *testing.T, what string, check func() error) {
 
 func TestNodeThatLeftDoesNotRejoinAutomatically(t *testing.T) {
 	t.Parallel()
-	first := machine(t, given(t, t.TempDir(), "127.0.0.1:0"))
+	first := realnode.Start(t, given(t, t.TempDir(), "127.0.0.1:0"))
 	cfg := given(t, t.TempDir(), "127.0.0.1:0", first.Gossip)
 	served := make(chan config.Ready, 1)
 	cfg.OnReady = func(r config.Ready) { served <- r }

@@ -2,7 +2,6 @@ package node_test
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -13,68 +12,15 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
-	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/realnode"
 )
-
-// machines starts a cluster of n nodes on loopback and real disks.
-func machines(tb testing.TB, n int) []config.Ready {
-	tb.Helper()
-	var ready []config.Ready
-	secret := ""
-	for range n {
-		cfg := config.Default(tb.TempDir())
-		if secret == "" {
-			secret = cfg.Data + "/secret"
-		} else {
-			cfg.SecretFile, cfg.Join = secret, []string{ready[0].Gossip}
-		}
-		ready = append(ready, machine(tb, cfg))
-	}
-	return ready
-}
-
-// machine starts one node and waits until it serves.
-func machine(tb testing.TB, cfg config.Config) config.Ready {
-	tb.Helper()
-	return machineWith(tb, cfg, slog.New(slog.DiscardHandler))
-}
-
-func machineWith(tb testing.TB, cfg config.Config, log *slog.Logger) config.Ready {
-	tb.Helper()
-	served := make(chan config.Ready, 1)
-	cfg.OnReady = func(r config.Ready) { served <- r }
-	m, err := node.New(tb.Context(), cfg, log)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- m.Run(ctx) }()
-	tb.Cleanup(func() {
-		cancel()
-		if err := <-ended; err != nil {
-			tb.Errorf("node: %v", err)
-		}
-	})
-	select {
-	case r := <-served:
-		return r
-	case err := <-ended:
-		ended <- err
-		tb.Fatalf("the node ended: %v", err)
-	case <-time.After(30 * time.Second):
-		tb.Fatal("the node does not serve")
-	}
-	return config.Ready{}
-}
 
 func TestThreeMachinesFormAClusterAndServeEachOthersWrites(t *testing.T) {
 	t.Parallel()
-	ready := machines(t, 3)
+	ready := realnode.StartMany(t, 3)
 	at := func(i int) *client.Client { return client.New("http://" + ready[i].HTTP) }
 	ada, err := at(0).SignUp(t.Context(), client.SignUp{Username: "ada", Password: "a long password"})
 	if err != nil {
@@ -98,7 +44,7 @@ func TestThreeMachinesFormAClusterAndServeEachOthersWrites(t *testing.T) {
 
 func TestMachineServesProcessMetrics(t *testing.T) {
 	t.Parallel()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+machines(t, 1)[0].HTTP+"/metrics", nil)
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+realnode.StartMany(t, 1)[0].HTTP+"/metrics", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +68,7 @@ func TestRestartedNodeReusesSystemChosenPort(t *testing.T) {
 	cfg := config.Default(t.TempDir())
 	var ports []string
 	for range 5 {
-		t.Run("start", func(t *testing.T) { ports = append(ports, machine(t, cfg).Gossip) })
+		t.Run("start", func(t *testing.T) { ports = append(ports, realnode.Start(t, cfg).Gossip) })
 		if n := len(ports); n > 1 && ports[n-1] == ports[n-2] {
 			return
 		}
@@ -134,7 +80,7 @@ func TestNodeWarnsOfCopiesAndPartitionsThatClusterOverrides(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
 	first.Copies, first.PartitionBits = 2, 3
-	ready := machine(t, first)
+	ready := realnode.Start(t, first)
 	said := func(copies, bits int) string {
 		cfg := config.Default(t.TempDir())
 		cfg.SecretFile, cfg.Join = first.Data+"/secret", []string{ready.Gossip}
@@ -144,7 +90,7 @@ func TestNodeWarnsOfCopiesAndPartitionsThatClusterOverrides(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = f.Close() }) // the log has been read by now
-		machineWith(t, cfg, slog.New(slog.NewTextHandler(f, nil)))
+		realnode.StartWithLog(t, cfg, slog.New(slog.NewTextHandler(f, nil)))
 		text, err := os.ReadFile(f.Name())
 		if err != nil {
 			t.Fatal(err)
@@ -172,7 +118,7 @@ func BenchmarkPostsToHomes(b *testing.B) { benchmarkPosts(b, 63) }
 
 func benchmarkPosts(b *testing.B, followers int) {
 	b.ReportAllocs()
-	ready := machines(b, 3)
+	ready := realnode.StartMany(b, 3)
 	const clients = 64
 	web := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: clients}}
 	var tokens []string
@@ -224,7 +170,7 @@ func benchmarkPosts(b *testing.B, followers int) {
 // one node.
 func BenchmarkHome(b *testing.B) {
 	b.ReportAllocs()
-	ready := machines(b, 1)
+	ready := realnode.StartMany(b, 1)
 	ada, err := client.New("http://"+ready[0].HTTP).SignUp(b.Context(), client.SignUp{Username: "ada", Password: "a long password"})
 	if err != nil {
 		b.Fatal(err)

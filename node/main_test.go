@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"runtime/debug"
 	"testing"
 
 	"grapevine/testnet/testenv"
@@ -9,6 +8,6 @@ import (
 
 func TestMain(m *testing.M) {
 	testenv.RaiseParallelism()
-	debug.SetGCPercent(400) // hundreds of short-lived clusters
+	testenv.RelaxGC()
 	m.Run()
 }

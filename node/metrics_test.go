@@ -15,6 +15,8 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 const packaging = "../cmd/grapevine/packaging/"
@@ -28,7 +30,7 @@ func exposition(t *testing.T) string {
 	cfg.TLSCert, cfg.TLSKey = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	cfg.DNS = "127.0.0.1:0"
 	cfg.BackupTo = t.TempDir()
-	ready := machine(t, cfg)
+	ready := realnode.Start(t, cfg)
 	trusted := trusting(ca)
 	defer trusted.CloseIdleConnections()
 	trust, err := client.TrustCA(ca)
@@ -44,7 +46,7 @@ func exposition(t *testing.T) string {
 		t.Fatal(err)
 	}
 	var scraped string
-	await(t, "the load is estimated", func() bool {
+	testenv.Await(t, "the load is estimated", func() bool {
 		scraped = metricsOf(t, trusted, ready.URL)
 		return strings.Contains(scraped, "\ngrapevine_head_room_ratio{")
 	})

@@ -13,6 +13,8 @@ import (
 	"grapevine/node/config"
 	"grapevine/services/discovery/search/text"
 	"grapevine/services/social"
+	"grapevine/testnet/realnode"
+	"grapevine/testnet/simcluster"
 )
 
 // slowIndex is a search index that takes a while to build, like a large one.
@@ -27,12 +29,12 @@ func (x *slowIndex) Empty() error {
 }
 
 // setIndexDelay makes nodes that start from now on take this long to build their search index.
-func (s *simulation) setIndexDelay(d time.Duration) {
+func setIndexDelay(s *simcluster.Simulation, d time.Duration) {
 	s.Configure = func(_ *config.Config, deps *node.Deps) { deps.Index = &slowIndex{takes: d} }
 }
 
 // untilReady waits until a node reports ready, and returns how long that took.
-func (s *simulation) untilReady(i int) time.Duration {
+func untilReady(s *simcluster.Simulation, i int) time.Duration {
 	s.T.Helper()
 	began := time.Now()
 	for s.Do(i, nil, "GET", "/readyz", nil, nil) != http.StatusOK {
@@ -45,7 +47,7 @@ func (s *simulation) untilReady(i int) time.Duration {
 }
 
 // answersInFull checks the routes that query all partitions, and one that needs a job broker.
-func (s *simulation) answersInFull(i int, name string) {
+func answersInFull(s *simcluster.Simulation, i int, name string) {
 	s.T.Helper()
 	for _, path := range []string{"/v1/search?q=tea", "/v1/search?q=tea&type=users", "/v1/trends/tags", "/v1/timelines/public", "/v1/users"} {
 		var got client.Gathered[any]
@@ -63,23 +65,23 @@ func TestEveryRouteWorksOnANewNodeOnceItReportsReady(t *testing.T) {
 	t.Parallel()
 	for _, indexing := range []time.Duration{0, 15 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
-			s := layout{Copies: 1}.open(t, lan, nil)
+			s := simcluster.Layout{Copies: 1}.Open(t, simcluster.LAN, nil)
 			defer s.Close()
-			s.setIndexDelay(indexing)
-			if took := s.untilReady(s.Add()); took > indexing+200*time.Millisecond {
+			setIndexDelay(s, indexing)
+			if took := untilReady(s, s.Add()); took > indexing+200*time.Millisecond {
 				t.Errorf("the first node took %s to be ready, with %s for its index", took, indexing)
 			}
-			s.answersInFull(0, "ada")
-			s.untilReady(s.Add())
-			s.answersInFull(1, "bob")
+			answersInFull(s, 0, "ada")
+			untilReady(s, s.Add())
+			answersInFull(s, 1, "bob")
 		})
 	}
 }
 
 func TestARestartedNodeIsNotReadyUntilSearchWorks(t *testing.T) {
 	t.Parallel()
-	scattered.simulate(t, lan, func(s *simulation) {
-		s.setIndexDelay(3 * time.Second)
+	simcluster.Scattered.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
+		setIndexDelay(s, 3*time.Second)
 		for i := range s.Nodes {
 			s.Crash(i)
 		}
@@ -87,26 +89,26 @@ func TestARestartedNodeIsNotReadyUntilSearchWorks(t *testing.T) {
 			s.Start(i)
 		}
 		s.Converge()
-		s.untilReady(0) // it depends on the indexes of the others
-		s.answersInFull(0, "ada")
+		untilReady(s, 0) // it depends on the indexes of the others
+		answersInFull(s, 0, "ada")
 	})
 }
 
 func TestANodeDoesNotWaitForItsIndexWhileOtherOwnersAnswer(t *testing.T) {
 	t.Parallel()
-	sharded.simulate(t, lan, func(s *simulation) {
+	simcluster.Sharded.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		for i := range s.Nodes {
-			s.untilReady(i)
+			untilReady(s, i)
 		}
-		s.setIndexDelay(15 * time.Second)
+		setIndexDelay(s, 15*time.Second)
 		s.Crash(1)
 		s.Start(1)
-		if took := s.untilReady(1); took > 5*time.Second {
+		if took := untilReady(s, 1); took > 5*time.Second {
 			t.Errorf("it took %s to be ready", took)
 		}
-		s.answersInFull(1, "ada")
+		answersInFull(s, 1, "ada")
 		s.Expect(http.StatusServiceUnavailable, 1, nil, "GET", "/readyz?for=restart", nil, nil)
-		s.setIndexDelay(0)
+		setIndexDelay(s, 0)
 		s.Eventually("the next node may be restarted", func() error {
 			if status := s.Do(1, nil, "GET", "/readyz?for=restart", nil, nil); status != http.StatusOK {
 				return fmt.Errorf("status %d", status)
@@ -118,11 +120,11 @@ func TestANodeDoesNotWaitForItsIndexWhileOtherOwnersAnswer(t *testing.T) {
 
 func TestAStartingNodeDoesNotWaitForTheIndexesOfNodesThatAreDown(t *testing.T) {
 	t.Parallel()
-	scattered.simulate(t, lan, func(s *simulation) {
+	simcluster.Scattered.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		s.Crash(2)
 		s.Crash(1)
 		s.Start(1)
-		if took := s.untilReady(1); took > 2*time.Second {
+		if took := untilReady(s, 1); took > 2*time.Second {
 			t.Errorf("it took %s to be ready", took)
 		}
 	})
@@ -130,7 +132,7 @@ func TestAStartingNodeDoesNotWaitForTheIndexesOfNodesThatAreDown(t *testing.T) {
 
 func TestANodeWithoutDataIsNotReadyUntilItReachesAnother(t *testing.T) {
 	t.Parallel()
-	scattered.simulate(t, lan, func(s *simulation) {
+	simcluster.Scattered.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		for i := range s.Nodes {
 			s.Crash(i)
 		}
@@ -141,14 +143,14 @@ func TestANodeWithoutDataIsNotReadyUntilItReachesAnother(t *testing.T) {
 		s.Start(1)
 		s.Start(2)
 		s.Converge()
-		s.untilReady(0)
-		s.answersInFull(0, "ada")
+		untilReady(s, 0)
+		answersInFull(s, 0, "ada")
 	})
 }
 
 func TestSearchWorksWhenTheReadyLineIsPrinted(t *testing.T) {
 	t.Parallel()
-	api := client.New(machine(t, config.Default(t.TempDir())).URL)
+	api := client.New(realnode.Start(t, config.Default(t.TempDir())).URL)
 	defer api.Close()
 	found, err := api.SearchPosts(t.Context(), social.Search{Query: "tea"}, client.PageRequest{})
 	if err != nil || found.Shards.Answered != found.Shards.Asked {

@@ -21,6 +21,8 @@ import (
 	"grapevine/services/accounts/users"
 	"grapevine/store/memdb"
 	"grapevine/store/replica"
+	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 // slowCluster is a cluster of five nodes, the last of which becomes slow, with clients on the other
@@ -31,7 +33,7 @@ type slowCluster struct {
 	nodes  []*node.Node
 	ids    []p2p.NodeID
 	disks  []*memdb.DB
-	people []*account
+	people []*simcluster.Account
 	posts  []string
 }
 
@@ -134,7 +136,7 @@ func openSlowCluster(tb testing.TB, byHealth bool) *slowCluster {
 		}
 	}
 	for i := range 40 {
-		ada := &account{}
+		ada := &simcluster.Account{}
 		w.do(i%slowNode, ada, "POST", "/v1/users", map[string]string{"username": fmt.Sprint("user", i), "password": "a long password"}, ada)
 		w.people = append(w.people, ada)
 		w.posts = append(w.posts, w.post(i%slowNode, ada, "before"))
@@ -175,7 +177,7 @@ func (w *slowCluster) close() {
 }
 
 // do sends a request to a node and decodes a successful reply into out.
-func (w *slowCluster) do(i int, who *account, method, path string, body, out any) (status int) {
+func (w *slowCluster) do(i int, who *simcluster.Account, method, path string, body, out any) (status int) {
 	var b bytes.Buffer
 	if body != nil {
 		if err := json.NewEncoder(&b).Encode(body); err != nil {
@@ -197,7 +199,7 @@ func (w *slowCluster) do(i int, who *account, method, path string, body, out any
 	return rec.Code
 }
 
-func (w *slowCluster) post(i int, who *account, text string) string {
+func (w *slowCluster) post(i int, who *simcluster.Account, text string) string {
 	var post struct {
 		ID string `json:"id"`
 	}
@@ -246,10 +248,10 @@ func (w *slowCluster) load(during time.Duration) clientLatencies {
 				status := w.do(at, w.people[who], "POST", "/v1/posts", map[string]string{"text": "in sickness and in health"}, nil)
 				seen.writes.note(time.Since(began), status)
 			case turn < 5:
-				status := w.do(at, &account{}, "GET", "/v1/users?limit=5", nil, nil)
+				status := w.do(at, &simcluster.Account{}, "GET", "/v1/users?limit=5", nil, nil)
 				seen.lists.note(time.Since(began), status)
 			default:
-				status := w.do(at, &account{}, "GET", "/v1/posts/"+post, nil, nil)
+				status := w.do(at, &simcluster.Account{}, "GET", "/v1/posts/"+post, nil, nil)
 				seen.reads.note(time.Since(began), status)
 			}
 		})
@@ -271,7 +273,7 @@ func measureFault(tb testing.TB, s nodeFault, byHealth bool, during time.Duratio
 }
 
 func TestSlowNodeDoesNotSlowOthers(t *testing.T) {
-	skipRaced(t)
+	testenv.SkipIfRace(t)
 	for _, s := range nodeFaults {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"grapevine/node/config"
+	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 // collector is an OpenTelemetry collector that stores what it receives.
@@ -80,11 +82,11 @@ func TestATraceFollowsARequestFromTheClientThroughTheNodes(t *testing.T) {
 	t.Cleanup(server.Close)
 	first := config.Default(t.TempDir())
 	first.OTLPEndpoint = server.URL
-	a := machine(t, first)
+	a := realnode.Start(t, first)
 	second := config.Default(t.TempDir())
 	// It owns nothing, so it has to query the other node.
 	second.SecretFile, second.Join, second.OTLPEndpoint, second.Weight = first.Data+"/secret", []string{a.Gossip}, server.URL, 0
-	b := machine(t, second)
+	b := realnode.Start(t, second)
 
 	const trace, caller = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 	r, err := http.NewRequestWithContext(t.Context(), "POST", b.URL+"/v1/users", strings.NewReader(`{"username":"ada","password":"a long password"}`))
@@ -102,7 +104,7 @@ func TestATraceFollowsARequestFromTheClientThroughTheNodes(t *testing.T) {
 	if reply.StatusCode != http.StatusCreated {
 		t.Fatalf("status %d", reply.StatusCode)
 	}
-	await(t, "the collector has the request, what it asked, and the answer", func() bool {
+	testenv.Await(t, "the collector has the request, what it asked, and the answer", func() bool {
 		for _, request := range spans.below(trace, caller, 2) {
 			for _, call := range spans.below(trace, request.SpanID, 3) {
 				for _, answer := range spans.below(trace, call.SpanID, 2) {

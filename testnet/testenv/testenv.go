@@ -6,6 +6,8 @@ import (
 	"flag"
 	"os"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strconv"
 	"testing"
 )
@@ -34,3 +36,15 @@ func Seeds[N int | uint64](all N) N {
 func RaiseParallelism() {
 	_ = flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))) // the command line is parsed later, and overrides it
 }
+
+// SkipIfRace skips a test that makes thousands of sequential requests, which the race detector slows
+// down tenfold.
+func SkipIfRace(t *testing.T) {
+	t.Helper()
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("it runs without the race detector")
+	}
+}
+
+// RelaxGC trades memory for time. TestMain calls it in packages that start many short-lived clusters.
+func RelaxGC() { debug.SetGCPercent(400) }

@@ -1,0 +1,43 @@
+package front_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"grapevine/testnet/realnode"
+)
+
+func TestExternalGoProgramBuildsAsDocumented(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("builds a program")
+	}
+	page, err := os.ReadFile("../../docs/api.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(page), "\n## Go client\n")
+	_, section, _ = strings.Cut(section, "\n```\n")
+	lines, _, found := strings.Cut(section, "\n```\n")
+	if !found {
+		t.Fatal("docs/api.md has no such lines")
+	}
+	clone, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := os.Symlink(clone, filepath.Join(dir, "grapevine")); err != nil {
+		t.Fatal(err)
+	}
+	node := realnode.StartCluster(t, 1, 2, "").Nodes[0].HTTP
+	shell := exec.CommandContext(t.Context(), "sh", "-e")
+	shell.Dir, shell.Env = dir, append(os.Environ(), "GOWORK=", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false")
+	shell.Stdin = strings.NewReader(strings.ReplaceAll(lines, "127.0.0.1:PORT", node))
+	if out, err := shell.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), " Hello from Go.\n") {
+		t.Errorf("%v: %s", err, out)
+	}
+}

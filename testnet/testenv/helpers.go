@@ -1,0 +1,26 @@
+package testenv
+
+import (
+	"testing"
+	"time"
+)
+
+// Must returns the result of a call that is expected to succeed.
+func Must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// Await waits up to 20 seconds for a condition.
+func Await(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	deadline := time.Now().Add(20 * time.Second)
+	for !holds() {
+		if time.Now().After(deadline) {
+			t.Fatal("never came about: " + what)
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+}
