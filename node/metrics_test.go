@@ -119,10 +119,7 @@ func TestEveryAlertIsTestedFiringAndInactive(t *testing.T) {
 			t.Errorf("%s is tried firing: %v, at rest: %v", rule.Alert, fires[rule.Alert], rests[rule.Alert])
 		}
 	}
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skip("promtool is not installed")
-	}
+	promtool := testenv.Program(t, "promtool")
 	if out, err := exec.Command(promtool, "test", "rules", packaging+"alerts_test.yaml").CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}

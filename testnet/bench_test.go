@@ -3,12 +3,12 @@ package main
 import (
 	"regexp"
 	"testing"
+
+	"grapevine/testnet/testenv"
 )
 
 func TestTheFederationBenchmarkMeasuresANode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	c := build(t)
 	report := c.mustRun("bench", "-federation", "-servers", "10", "-n", "1", "-rounds", "1", "-duration", "100ms", "-bin", "GRAPEVINE_PARTITION_BITS=3 "+c.program)

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"grapevine/testnet/testenv"
 )
 
 // command is the built testnet command, with the node program that it runs.
@@ -135,9 +137,7 @@ const strangers = `{"id":"1","author":"ann","text":"Is anybody there?"}
 `
 
 func TestTheTestnetConvergesThroughACrashAndAPartition(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	c := build(t)
 	c.up()

@@ -19,6 +19,7 @@ import (
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
+	"grapevine/testnet/testenv"
 )
 
 // fedifyStory is what happens between ada, a member of a cluster, and fay and cal, whose server is made with Fedify.
@@ -37,9 +38,7 @@ type fedifyStory struct {
 type remoteAccount struct{ name, id, uri, address string }
 
 func TestFiveNodesFederateWithFedifyWhileOneIsKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
+	testenv.StartsProcesses(t)
 	_, noNode := exec.LookPath("node")
 	if _, err := os.Stat(filepath.Join(fedifyModules, ".package-lock.json")); err != nil || noNode != nil {
 		t.Skip("needs Node.js and Fedify")

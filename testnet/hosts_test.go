@@ -40,9 +40,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestOnSeparateHosts(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	binary := build(t).program
 	t.Run("the status is whole, and a node that is cut off suspects itself", func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"grapevine/testnet/internal/cluster"
+	"grapevine/testnet/testenv"
 )
 
 // runTorture runs the torture verb in c's run directory and returns its output.
@@ -22,9 +23,7 @@ func (c command) runTorture(args ...string) (string, error) {
 }
 
 func TestTortureInjectsFaultsAndChecksAgainstJournal(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	c := build(t)
 	out, err := c.runTorture("-for", "12s", "-n", "3", "-seed", "2")
@@ -58,9 +57,7 @@ func TestTortureRejectsNonEmptyDirectoryAndUnknownKinds(t *testing.T) {
 }
 
 func TestAnInterruptedTortureLeavesNothingBehind(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	c := build(t)
 	out := &lines{new: make(chan struct{}, 1)}

@@ -27,6 +27,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/testnet/acmetest"
+	"grapevine/testnet/testenv"
 )
 
 const (
@@ -45,9 +46,7 @@ type acmeSite struct {
 
 func newACMESite(t *testing.T, lifetime time.Duration) *acmeSite {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	s := &acmeSite{T: t, program: build(t), ca: acmetest.Start(t, lifetime), secret: filepath.Join(t.TempDir(), "secret")}
 	s.check(os.WriteFile(s.secret, fmt.Appendf(nil, "%x", sha256.Sum256([]byte(t.Name()))), 0o600))

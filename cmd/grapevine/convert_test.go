@@ -9,14 +9,13 @@ import (
 	"testing"
 
 	"grapevine/node/client"
+	"grapevine/testnet/testenv"
 )
 
 // Each file is a white image twice as wide as it is high, with a red upper left quarter and the
 // word Secret in its metadata. The rotated ones are stored sideways and have a colour profile.
 func TestPhoneImagesAreRotatedUprightAndStrippedOfMetadata(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	ctx, c := t.Context(), client.New("http://"+startNode(t, build(t)).HTTP)
 	defer c.Close()

@@ -14,12 +14,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/node/client"
+	"grapevine/testnet/testenv"
 )
 
 func TestMoreClientsThanFileDescriptorsAreAllServed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a process")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	const descriptors, clients = 256, 300
 	limited := filepath.Join(t.TempDir(), "limited")

@@ -4,7 +4,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -14,14 +13,13 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/services/social"
+	"grapevine/testnet/testenv"
 )
 
 // TestTheManualLeadsFromEmptyMachinesToAPublicCommunity runs the blocks of docs/going-public.md. Each
 // machine is a directory. The test stands in for apt, systemd, the authority and the bucket.
 func TestTheManualLeadsFromEmptyMachinesToAPublicCommunity(t *testing.T) {
-	if _, err := exec.LookPath("openssl"); err != nil {
-		t.Skip("needs openssl")
-	}
+	testenv.Program(t, "openssl")
 	s := newACMESite(t, 90*24*time.Hour)
 	blocks := shellBlocksOf(t, "docs/going-public.md")
 	if len(blocks) != 4 {

@@ -46,6 +46,7 @@ func TestTheCommandDoesAsItsManualSays(t *testing.T) {
 
 // runScripts runs the scripts in a directory. env has further variables, as NAME=VALUE.
 func runScripts(t *testing.T, dir string, env ...string) {
+	testenv.StartsProcesses(t)
 	testscript.Run(t, testscript.Params{
 		Dir:                 dir,
 		RequireExplicitExec: true,

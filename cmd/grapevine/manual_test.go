@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"grapevine/testnet/testenv"
 )
 
 // shellBlocksOf returns the sh code blocks of a page.
@@ -44,9 +46,7 @@ func shellBlocks(t *testing.T, pages ...string) string {
 // node. The guides continue in the shell of the README, whose variables they use. The tests
 // in testnet cover the README's "go run ./testnet".
 func TestTheManualWorksAsWritten(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a process")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	if exec.CommandContext(t.Context(), "bash", "-c", "curl --json '' --version").Run() != nil {
 		t.Skip("needs bash, and curl 7.82 or later")

@@ -6,12 +6,12 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"grapevine/testnet/testenv"
 )
 
 func TestTheNoticesCoverEverythingInTheBinary(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the program")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	program := build(t)
 	generate := exec.CommandContext(t.Context(), "go", "run", "./.ci/notices", program)

@@ -18,6 +18,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/services/social"
+	"grapevine/testnet/testenv"
 )
 
 // printed matches a code block, or a command with arguments in the text.
@@ -54,13 +55,9 @@ type manualHost struct {
 // of using the default address.
 func newManualHost(t *testing.T) *manualHost {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("needs curl")
-	}
+	testenv.Program(t, "curl")
 	s := &manualHost{t: t, dir: t.TempDir()}
 	s.env = []string{"PATH=" + os.Getenv("PATH"), "XDG_CONFIG_HOME=" + s.dir} // TestMain has put the program there
 	wrong := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -19,6 +19,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"grapevine/node/config"
+	"grapevine/testnet/testenv"
 )
 
 func packaged(t *testing.T, name string) string {
@@ -112,9 +113,7 @@ func unitSetting(t *testing.T, name string) (values []string) {
 }
 
 func TestSystemdRestartsACrashedNodeButNotOneWithInvalidSettings(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	service := slices.Concat([]string{"sh", "-c", `ulimit -c 0 && exec env "$@"`, "sh"}, unitSetting(t, "Environment"), []string{build(t)})
 	restarts := func(ended *os.ProcessState) bool {
@@ -135,6 +134,7 @@ func TestSystemdRestartsACrashedNodeButNotOneWithInvalidSettings(t *testing.T) {
 
 func TestSystemdUnitGivesRootsFilesToTheService(t *testing.T) {
 	t.Parallel()
+	testenv.StartsProcesses(t)
 	if os.Geteuid() != 0 || runtime.GOOS != "linux" {
 		t.Skip("needs root on Linux")
 	}
@@ -152,10 +152,7 @@ func TestSystemdUnitGivesRootsFilesToTheService(t *testing.T) {
 
 func TestSystemdUnitIsValid(t *testing.T) {
 	t.Parallel()
-	analyze, err := exec.LookPath("systemd-analyze")
-	if err != nil {
-		t.Skip("systemd-analyze is not installed")
-	}
+	analyze := testenv.Program(t, "systemd-analyze")
 	// The command may not be installed on the machine that runs the test.
 	unit := strings.ReplaceAll(packaged(t, "grapevine.service"), "ExecStart=grapevine", "ExecStart=true")
 	path := filepath.Join(t.TempDir(), "grapevine.service")

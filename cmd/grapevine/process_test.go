@@ -15,6 +15,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/testenv"
 )
 
 // programDir holds the program that the tests share. TestMain removes it.
@@ -27,6 +28,7 @@ var buildOnce = sync.OnceValues(func() ([]byte, error) {
 // build returns the path of the program, built without the race detector.
 func build(t *testing.T) string {
 	t.Helper()
+	testenv.StartsProcesses(t)
 	if out, err := buildOnce(); err != nil {
 		t.Fatalf("build: %v: %s", err, out)
 	}
@@ -74,9 +76,7 @@ func startCommand(t *testing.T, command []string, flags ...string) started {
 }
 
 func TestNodeExitsOnDiskFailureAndRecoversOnRestart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a process")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	program := build(t)
 	n := startNode(t, program, "--posts-per-minute", "0")

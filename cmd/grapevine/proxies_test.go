@@ -28,6 +28,7 @@ import (
 	"github.com/coder/websocket"
 
 	"grapevine/node/client"
+	"grapevine/testnet/testenv"
 )
 
 // The test shortens the examples' 60s timeouts. The value must exceed the time that a node gives a
@@ -73,9 +74,7 @@ type front struct {
 }
 
 func TestExampleProxyConfigsServeACluster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("proxies are started by root")

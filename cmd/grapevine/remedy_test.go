@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"grapevine/testnet/testenv"
 )
 
 func TestSystemErrorGetsItsOwnAdvice(t *testing.T) {
@@ -30,9 +32,7 @@ func TestSystemErrorGetsItsOwnAdvice(t *testing.T) {
 }
 
 func TestARefusalToStartSaysWhatToDo(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	program := build(t)
 	for _, c := range []struct{ prepare, flags, do string }{

@@ -8,13 +8,12 @@ import (
 	"testing"
 
 	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 func TestExternalGoProgramBuildsAsDocumented(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds a program")
-	}
+	testenv.StartsProcesses(t)
 	page, err := os.ReadFile("../../docs/api.md")
 	if err != nil {
 		t.Fatal(err)

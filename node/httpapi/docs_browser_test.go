@@ -8,16 +8,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"grapevine/testnet/testenv"
 )
 
 // browse returns a URL's page as rendered by a headless Chromium that can reach only the
 // loopback address, and the browser's log.
 func browse(t *testing.T, url string) (page, log string) {
 	t.Helper()
-	chromium, err := exec.LookPath("chromium")
-	if err != nil {
-		t.Skip("there is no chromium on this machine")
-	}
+	chromium := testenv.Program(t, "chromium")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, chromium, "--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",

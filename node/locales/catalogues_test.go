@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/leonelquinteros/gotext"
+
+	"grapevine/testnet/testenv"
 )
 
 func glob(t *testing.T, pattern string) []string {
@@ -79,9 +81,7 @@ func TestFaultsOfACatalogueAreFound(t *testing.T) {
 
 func TestGettextAcceptsTheCatalogues(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("msgfmt"); err != nil {
-		t.Skip("msgfmt is not installed")
-	}
+	testenv.Program(t, "msgfmt")
 	for _, file := range glob(t, "*/*.po") {
 		if said, err := exec.CommandContext(t.Context(), "msgfmt", "--check", "-o", filepath.Join(t.TempDir(), "out.mo"), file).CombinedOutput(); err != nil {
 			t.Errorf("%v: %s", err, said)

@@ -8,7 +8,6 @@ import (
 	"image/png"
 	"io"
 	"net/http/httptest"
-	"runtime/debug"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -24,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) {
 	testenv.RaiseParallelism()
-	debug.SetGCPercent(400) // dozens of short-lived clusters
+	testenv.RelaxGC()
 	m.Run()
 }
 

@@ -44,8 +44,8 @@ var inboundIgnored = map[string][]string{
 // The samples are those in crates/apub/apub/assets of Lemmy's repository, at 439734dd6. With -v, the test
 // prints what a reader sees of each.
 func TestDocumentsOfOtherSoftwareAreUnderstoodOrIgnoredForAReason(t *testing.T) {
-	dir := os.Getenv("ACTIVITYPUB_SAMPLES")
-	if dir == "" {
+	dir := cmp.Or(os.Getenv("ACTIVITYPUB_SAMPLES"), "../../../shared/data/activitypub-samples")
+	if _, err := os.Stat(dir); err != nil {
 		t.Skip("set ACTIVITYPUB_SAMPLES to the directory with the samples")
 	}
 	inboundCases(t, scattered, func(w *inboundWorld) {

@@ -5,6 +5,7 @@ package testenv
 import (
 	"flag"
 	"os"
+	"os/exec"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -48,3 +49,23 @@ func SkipIfRace(t *testing.T) {
 
 // RelaxGC trades memory for time. TestMain calls it in packages that start many short-lived clusters.
 func RelaxGC() { debug.SetGCPercent(400) }
+
+// StartsProcesses skips a test under -short, which starts no browser or other process.
+func StartsProcesses(tb testing.TB) {
+	tb.Helper()
+	if testing.Short() {
+		tb.Skip("starts processes")
+	}
+}
+
+// Program returns the path of a program that a test drives. It skips the test if the program is
+// missing, and under -short.
+func Program(tb testing.TB, name string) string {
+	tb.Helper()
+	StartsProcesses(tb)
+	path, err := exec.LookPath(name)
+	if err != nil {
+		tb.Skipf("%s is not installed; see .ci/test-programs", name)
+	}
+	return path
+}

@@ -26,6 +26,7 @@ import (
 	"grapevine/services/platform/delivery"
 	"grapevine/store/memdb"
 	"grapevine/testnet/fediverse"
+	"grapevine/testnet/testenv"
 )
 
 var (
@@ -132,15 +133,13 @@ func chromium(t testing.TB) context.Context {
 // fullChromium starts a browser that can also install apps and show notifications.
 func fullChromium(t testing.TB) context.Context {
 	t.Helper()
-	path, err := exec.LookPath("chromium")
-	if err != nil {
-		t.Skip("there is no chromium on this machine")
-	}
+	path := testenv.Program(t, "chromium")
 	return startBrowser(t, path)
 }
 
 func startBrowser(t testing.TB, path string) context.Context {
 	t.Helper()
+	testenv.StartsProcesses(t)
 	ctx, cancel := chromedp.NewExecAllocator(t.Context(), chromedp.ExecPath(path), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1400, 900),
 		chromedp.NoFirstRun, chromedp.UserDataDir(t.TempDir()), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-sync", true),
 		chromedp.Flag("disable-background-networking", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("ignore-certificate-errors", true),

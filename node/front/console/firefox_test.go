@@ -14,6 +14,8 @@ import (
 
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
+
+	"grapevine/testnet/testenv"
 )
 
 // preferences keep Firefox from contacting anything but the loopback address.
@@ -79,10 +81,7 @@ type reply struct {
 
 func firefox(t *testing.T) *firefoxConn {
 	t.Helper()
-	path, err := exec.LookPath("firefox-esr")
-	if err != nil {
-		t.Skip("there is no firefox-esr on this machine")
-	}
+	path := testenv.Program(t, "firefox-esr")
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "user.js"), []byte(preferences), 0o600); err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"grapevine/node/front/dns"
+	"grapevine/testnet/testenv"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -106,10 +107,7 @@ func TestNameResolvesToHealthyNodesNearestFirst(t *testing.T) {
 
 func TestDigReadsTheAnswers(t *testing.T) {
 	t.Parallel()
-	dig, err := exec.LookPath("dig")
-	if err != nil {
-		t.Skip("dig is not installed")
-	}
+	dig := testenv.Program(t, "dig")
 	s := start(t, three)
 	host, port, _ := strings.Cut(s.Addr(), ":")
 	for question, want := range map[string]string{

@@ -17,6 +17,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"grapevine/testnet/testenv"
 )
 
 // balancedCluster is a cluster behind a round-robin proxy, which checks every reply against the
@@ -33,9 +35,7 @@ const victim = 2
 
 func startBalanced(t *testing.T) *balancedCluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.StartsProcesses(t)
 	b := &balancedCluster{cluster: startCluster(t, 5, nil), picture: filepath.Join(t.TempDir(), "grey.png")}
 	t.Cleanup(b.close)
 	mux := http.NewServeMux()
@@ -126,9 +126,7 @@ func (u tootUser) post(args ...string) (id string) {
 
 func TestTootWorksWhileANodeDies(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("toot"); err != nil {
-		t.Skip("there is no toot")
-	}
+	testenv.Program(t, "toot")
 	b := startBalanced(t)
 	logIn := func(name string) tootUser {
 		u := tootUser{t, b.signUp(t, name).name, t.TempDir()}
@@ -175,6 +173,7 @@ func TestTootWorksWhileANodeDies(t *testing.T) {
 
 func TestMastodonPyWorksWhileANodeDies(t *testing.T) {
 	t.Parallel()
+	testenv.StartsProcesses(t)
 	const python = "/usr/bin/python3" // the one that has Debian's libraries
 	if exec.CommandContext(t.Context(), python, "-c", "import mastodon").Run() != nil {
 		t.Skip("there is no python3-mastodon")

@@ -27,6 +27,7 @@ import (
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/testnet/testenv"
 )
 
 const pushPath = "/api/v1/push/subscription"
@@ -152,6 +153,7 @@ func TestWebPush(t *testing.T) {
 				t.Fatalf("the encoding is %s", got)
 			}
 			p.checkSignature(m, vapid)
+			testenv.StartsProcesses(t)
 			if _, err := os.Stat(filepath.Join(eceModules, "http_ece")); err != nil {
 				t.Skip("needs Node.js and http_ece")
 			}

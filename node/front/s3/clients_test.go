@@ -5,11 +5,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"grapevine/testnet/testenv"
 )
 
 // python returns a Python that has boto3.
 func python(t *testing.T) string {
 	t.Helper()
+	testenv.StartsProcesses(t)
 	for _, name := range []string{"python3", "/usr/bin/python3"} {
 		if exec.Command(name, "-c", "import boto3").Run() == nil {
 			return name
@@ -77,9 +80,7 @@ test -z "$(rclone lsd :s3:)"`},
 	} {
 		t.Run(c.program, func(t *testing.T) {
 			for _, program := range []string{c.program, "curl"} {
-				if _, err := exec.LookPath(program); err != nil {
-					t.Skipf("there is no %s here; .ci/test-programs installs it", program)
-				}
+				testenv.Program(t, program)
 			}
 			s.run(t, "bash", "-exc", "mkdir -p tree/ü back; echo one > tree/a; echo two > 'tree/ü/b c+d'; head -c 20000000 /dev/urandom > big\n"+c.script)
 		})
@@ -89,9 +90,7 @@ test -z "$(rclone lsd :s3:)"`},
 // Covers a client that waits for 100 Continue, a chunked body, and a request from a page in a
 // browser.
 func TestContinueChunkedAndBrowserRequestsWork(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("there is no curl here")
-	}
+	testenv.Program(t, "curl")
 	s := newTestGateway(t)
 	out := s.run(t, "bash", "-ec", `
 c() { curl -sS --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H 'X-Amz-Content-Sha256: UNSIGNED-PAYLOAD' -w '%{http_code}\n' "$@"; }

@@ -203,9 +203,7 @@ func TestEveryBackupThatCountsRestoresWholeAndUnneededBlocksGo(t *testing.T) {
 }
 
 func TestTheSimulationCatchesTheDeliberateFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a program")
-	}
+	testenv.StartsProcesses(t)
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), "mutated")
 	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags", "mutation", "-o", program).CombinedOutput(); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"grapevine/services/social"
+	"grapevine/testnet/testenv"
 )
 
 var at = time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC)
@@ -128,6 +129,7 @@ func TestExportResumesAndIsNotMixedWithAnother(t *testing.T) {
 // TestAnalyticsToolsReadFolderDirectly runs the tools that are installed.
 func TestAnalyticsToolsReadFolderDirectly(t *testing.T) {
 	t.Parallel()
+	testenv.StartsProcesses(t)
 	dir := t.TempDir()
 	write(t, open(t, dir, Parquet))
 	for name, command := range map[string][]string{
@@ -139,10 +141,7 @@ func TestAnalyticsToolsReadFolderDirectly(t *testing.T) {
 			if name == "pandas" && exec.CommandContext(t.Context(), "python3", "-c", "import pandas, pyarrow").Run() != nil {
 				t.Skip("pandas and pyarrow are not installed")
 			}
-			program, err := exec.LookPath(command[0])
-			if err != nil {
-				t.Skip(err)
-			}
+			program := testenv.Program(t, command[0])
 			c := exec.CommandContext(t.Context(), program, command[1:]...)
 			c.Dir, c.Env = dir, append(os.Environ(), "TZ=UTC")
 			out, err := c.CombinedOutput()

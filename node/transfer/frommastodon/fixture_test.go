@@ -12,7 +12,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -32,6 +31,7 @@ import (
 	"grapevine/testnet/fediverse"
 	"grapevine/testnet/pgtest"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 // What testdata/community.sql has.
@@ -57,7 +57,7 @@ ACTIVE_RECORD_ENCRYPTION_KEY_DERIVATION_SALT="a salt"
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // many short-lived clusters
+	testenv.RelaxGC()
 	m.Run()
 }
 

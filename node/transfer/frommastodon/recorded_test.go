@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/pquerna/otp/totp"
+
+	"grapevine/testnet/testenv"
 )
 
 // recordedPaths has what is compared of the replies that a real Mastodon gave, by the end of the route.
@@ -33,6 +35,7 @@ func recordedPaths(route string) string {
 }
 
 func TestAppsAndServersGetWhatARealMastodonAnswered(t *testing.T) {
+	testenv.StartsProcesses(t)
 	dir := cmp.Or(os.Getenv("MASTODON_SERVER"), "../../../../shared/data/mastodon-server")
 	tables, err := exec.CommandContext(t.Context(), "python3", dir+"/to_sql.py").Output()
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"image/jpeg"
 	"io"
 	"os"
-	"os/exec"
 	"testing"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/testnet/testenv"
 )
 
 // world has the services over one store, and an account.
@@ -151,10 +151,7 @@ func TestRecordingTypeIsDeterminedByTracks(t *testing.T) {
 }
 
 func TestAVideoHasAPreviewWhereFFmpegWorks(t *testing.T) {
-	ffmpeg, err := exec.LookPath("ffmpeg")
-	if err != nil {
-		t.Skip("needs ffmpeg")
-	}
+	ffmpeg := testenv.Program(t, "ffmpeg")
 	w := newWorld(t)
 	use := func(program string) {
 		w.Service = media.New(media.Config{Rows: w.rows, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}}), Dir: t.TempDir(), FFmpeg: program})

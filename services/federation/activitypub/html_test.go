@@ -1,6 +1,7 @@
 package activitypub_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -202,8 +203,8 @@ func TestLargeAndDeepSourcesAreCut(t *testing.T) {
 
 func TestNoWordOfRealDocumentsIsLost(t *testing.T) {
 	t.Parallel()
-	dir := os.Getenv("ACTIVITYPUB_SAMPLES")
-	if dir == "" {
+	dir := cmp.Or(os.Getenv("ACTIVITYPUB_SAMPLES"), "../../../../shared/data/activitypub-samples")
+	if _, err := os.Stat(dir); err != nil {
 		t.Skip("set ACTIVITYPUB_SAMPLES to the directory with the samples")
 	}
 	var visit func(v any, name string)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"grapevine/services/social"
+	"grapevine/testnet/testenv"
 )
 
 func TestAScheduleFollowsTheClockOfItsZone(t *testing.T) {
@@ -131,6 +132,7 @@ func TestSkippedTimesRunAfterGapAndRepeatedTimesRunOnce(t *testing.T) {
 
 // allZones returns the zones of the database that comes with Go.
 func allZones(t *testing.T) (zones []*time.Location) {
+	testenv.StartsProcesses(t)
 	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Fatal(err)

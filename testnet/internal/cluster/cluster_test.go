@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"grapevine/testnet/testenv"
 )
 
 // TestMain lets the test program also act as a fake node, which accepts a node's flags, stores the
@@ -77,6 +79,7 @@ func fakeNode(args []string) error {
 // run returns a testnet of fake nodes that stops when the test ends.
 func run(t *testing.T, n int) *Cluster {
 	t.Helper()
+	testenv.StartsProcesses(t)
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -6,13 +6,12 @@ import (
 	"testing"
 
 	"grapevine/testnet/internal/peers"
+	"grapevine/testnet/testenv"
 )
 
 func TestEtcdAcceptsPutsFromAllClients(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("etcd"); err != nil {
-		t.Skip(err)
-	}
+	testenv.Program(t, "etcd")
 	e, err := peers.StartEtcd(t.Context(), t.TempDir(), 3)
 	if err != nil {
 		t.Fatal(err)
@@ -29,6 +28,7 @@ func TestEtcdAcceptsPutsFromAllClients(t *testing.T) {
 
 func TestPostReachesOnlyItsReadersTimelines(t *testing.T) {
 	t.Parallel()
+	testenv.StartsProcesses(t)
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
 	if _, err := exec.LookPath("redis-server"); err != nil || len(found) == 0 {
 		t.Skip("there is no PostgreSQL or no Redis")

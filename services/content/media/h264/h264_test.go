@@ -10,14 +10,14 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"grapevine/testnet/testenv"
 )
 
 // A decoder that differs in one bit would drift further from the animation with every frame.
 func TestFFmpegDecodesExactlyWhatTheEncoderPredictsFrom(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("ffmpeg"); err != nil {
-		t.Skip("ffmpeg is not installed")
-	}
+	testenv.Program(t, "ffmpeg")
 	const width, height = 125, 91
 	random := rand.New(rand.NewPCG(1, 2))
 	e, frame := NewEncoder(width, height), image.NewRGBA(image.Rect(0, 0, width, height))

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"grapevine/testnet/testenv"
 )
 
 func animation(t *testing.T, s *Processor, g *gif.GIF) Animation {
@@ -34,9 +36,7 @@ func patch(left, right int, c color.Color) *image.Paletted {
 
 func TestVideoShowsTheFramesOfAGIFAsBrowsersDo(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("ffmpeg"); err != nil {
-		t.Skip("ffmpeg is not installed")
-	}
+	testenv.Program(t, "ffmpeg")
 	red, green, blue, white := color.RGBA{200, 0, 0, 255}, color.RGBA{0, 200, 0, 255}, color.RGBA{0, 0, 200, 255}, color.RGBA{255, 255, 255, 255}
 	a := animation(t, New(1<<20), &gif.GIF{
 		Image:    []*image.Paletted{patch(0, 32, red), patch(0, 16, green), patch(16, 32, blue), patch(0, 32, color.RGBA{})},

@@ -16,6 +16,7 @@ import (
 	"github.com/gabriel-vasile/mimetype"
 
 	"grapevine/services/content/media/pictures"
+	"grapevine/testnet/testenv"
 )
 
 // The test images are brick red on the left and nearly black on the right.
@@ -135,10 +136,7 @@ func TestICCProfileIsKeptAndAppliedToBlurHash(t *testing.T) {
 // avatar.
 func TestAnIndependentDecoderSeesTheSameColours(t *testing.T) {
 	t.Parallel()
-	magick, err := exec.LookPath("convert-im6")
-	if err != nil {
-		t.Skip("needs ImageMagick 6")
-	}
+	magick := testenv.Program(t, "convert-im6")
 	dir := t.TempDir()
 	for name, p := range map[string][]byte{"screen.icc": profile("RGB ", 2.2), "rgb.icc": profile("RGB ", 1.4), "grey.icc": profile("GRAY", 1.4)} {
 		if err := os.WriteFile(filepath.Join(dir, name), p, 0o600); err != nil {

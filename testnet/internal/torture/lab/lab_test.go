@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"grapevine/testnet/testenv"
 )
 
 // TestMain lets the test program also act as the program that runs in the namespaces, and
@@ -33,6 +35,7 @@ func TestMain(m *testing.M) {
 
 func TestLabConnectivityFollowsLinks(t *testing.T) {
 	t.Parallel()
+	testenv.StartsProcesses(t)
 	cmd, err := Command(t.Context(), "inside", t.TempDir())
 	if err != nil {
 		t.Fatal(err)
