@@ -62,22 +62,13 @@ var mutations = []struct {
 	{"ack-before-fsync", 300},
 	{"skip-stability", 300},
 	{"snapshot-keeps-absent", 600},
-	{"serve-before-caught-up", 1500},
-	{"drop-marks-early", 3000},
 }
-
-// most is the largest number of seeds for which a mutation is tested when less than an hour is left
-// before the test deadline.
-const most = 1000
 
 func TestSimulationDetectsMutations(t *testing.T) {
 	t.Parallel()
 	h := newHost(t, Config{Mutations: true, Native: true})
 	for _, m := range mutations {
 		t.Run(m.name, func(t *testing.T) {
-			if deadline, ok := t.Deadline(); ok && m.seeds > most && time.Until(deadline) < time.Hour {
-				t.Skip("it takes hundreds of seeds: go test -timeout 2h, or testnet simulate -mutation " + m.name)
-			}
 			for o := range h.Seeds(t.Context(), 0, m.seeds, 2, m.name) {
 				if o.Err != nil {
 					t.Fatal(o.Err)
@@ -172,6 +163,13 @@ var knownSchedules = map[string]simulation.Schedule{
 		putAll(2),
 		[]simulation.Action{{Kind: "heal", After: 10 * time.Second}},
 	)...),
+	// A node starts on an empty disk. The simulation reads from it after each action.
+	"serve-before-caught-up": onNodes(3, slices.Concat(
+		putAll(1),
+		[]simulation.Action{{Kind: "check", After: time.Second}, {Kind: "quiet", N: 6}, {Kind: "lose-disk", Node: 3}, {Kind: "restart", Node: 3}},
+		slices.Repeat([]simulation.Action{{Kind: "read", Node: 1, Session: 1, Row: 1, After: 2 * time.Millisecond}}, 100),
+	)...),
+	"drop-marks-early": onNodes(3, slices.Concat(fetchRemovalsFirst(1, 2), fetchRemovalsFirst(2, 1))...),
 	// An isolated node has writes that no other has, and its weight is then reduced to almost
 	// nothing.
 	"drop-copy-early": onNodes(4, slices.Concat(
@@ -194,6 +192,22 @@ func inEveryOrder(actions func(home, second, third int) []simulation.Action) sim
 		all = append(all, actions(order[0], order[1], order[2])...)
 	}
 	return onNodes(3, append(all, simulation.Action{Kind: "quiet", N: 3})...)
+}
+
+// fetchRemovalsFirst returns actions in which node 3 fetches one page from a node that has removed
+// rows, and the rest from the node that wrote them, which has missed the removals. The page has the
+// removals without the births only if the remover's replica id is the lower one, which is random.
+func fetchRemovalsFirst(writer, remover int) []simulation.Action {
+	isolate := func(node int, after time.Duration) []simulation.Action {
+		return []simulation.Action{{Kind: "partition", N: 1 << (node - 1), After: after}, {Kind: "quiet", N: 10}}
+	}
+	return slices.Concat(
+		[]simulation.Action{{Kind: "check", After: time.Second}, {Kind: "crash", Node: 3}},
+		isolate(writer, 0), eachRow("put", writer, writer)[:3], []simulation.Action{{Kind: "heal", After: time.Second}},
+		isolate(writer, 5*time.Second), eachRow("remove", remover, remover)[:3], eachRow("bulk", remover, remover)[3:], // these fill the page
+		[]simulation.Action{{Kind: "restart", Node: 3, After: 10 * time.Second}, {Kind: "slow-disk", Node: 3, N: 400}, {Kind: "heal", After: 400 * time.Millisecond}},
+		isolate(remover, 0),
+	)
 }
 
 // changeCachedRows returns actions in which five nodes cache all rows, which are then edited and removed in

@@ -22,7 +22,7 @@ func (native) close(context.Context) error { return nil }
 
 func (n native) run(ctx context.Context, _ uint64, mutation string, input []byte) (string, error) {
 	cmd := exec.CommandContext(ctx, string(n), arguments(hangTimeout)...)
-	cmd.Env = append(os.Environ(), simulation.JobVariable+"=1", mutationVariable+"="+mutation, "GOMAXPROCS=1")
+	cmd.Env = append(os.Environ(), simulation.JobVariable+"=1", mutationVariable+"="+mutation, "GOMAXPROCS=1", "GOGC=400")
 	cmd.Stdin = bytes.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	var exit *exec.ExitError // the output says why
