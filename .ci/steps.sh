@@ -16,6 +16,16 @@ step() {
 	echo "==> $name: ok, $((SECONDS - start)) s"
 }
 
+# go_test ARGUMENT... is go test, except that an unexpected skip fails.
+go_test() { go test -json "$@" | go run ./.ci/skips; }
+
+# services_tested alone|on-nodes lists the packages of services by whether their tests start whole nodes.
+services_tested() {
+	go list -f '{{.ImportPath}} {{.XTestImports}}' ./services/... |
+		awk -v want="$1" '(/testnet\/(simcluster|realnode)/ ? "on-nodes" : "alone") == want { print $1 }'
+}
+
 # race PACKAGE... runs tests with the race detector. -short skips those that start other programs, which it
 # cannot see into, and long computations in one goroutine. Everything is compiled again for it, and that is faster without debug information.
-race() { go test -race -short -vet=off -gcflags=all=-dwarf=false -timeout 30m "$@"; }
+# Many tests wait, so one package more than there are processors runs at once, and none sleeps its default second at exit.
+race() { GORACE=atexit_sleep_ms=50 go test -p $(($(getconf _NPROCESSORS_ONLN) + 1)) -race -short -vet=off -gcflags=all=-dwarf=false -timeout 30m "$@"; }
