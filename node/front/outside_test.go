@@ -28,13 +28,11 @@ func TestExternalGoProgramBuildsAsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
-	if err := os.Symlink(clone, filepath.Join(dir, "grapevine")); err != nil {
-		t.Fatal(err)
-	}
+	// A link to the clone would have another path, for which the build cache has nothing.
+	lines = strings.ReplaceAll(lines, "../grapevine", `"$CLONE"`)
 	node := realnode.StartCluster(t, 1, 2, "").Nodes[0].HTTP
 	shell := exec.CommandContext(t.Context(), "sh", "-e")
-	shell.Dir, shell.Env = dir, append(os.Environ(), "GOWORK=", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false")
+	shell.Dir, shell.Env = t.TempDir(), append(os.Environ(), "CLONE="+clone, "GOWORK=", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false")
 	shell.Stdin = strings.NewReader(strings.ReplaceAll(lines, "127.0.0.1:PORT", node))
 	if out, err := shell.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), " Hello from Go.\n") {
 		t.Errorf("%v: %s", err, out)

@@ -124,29 +124,34 @@ func (v *testCluster) close() {
 // which has no windows to draw and so takes half the time.
 func chromium(t testing.TB) context.Context {
 	t.Helper()
-	if path, err := exec.LookPath("chromium-headless-shell"); err == nil {
+	path, err := exec.LookPath("chromium-headless-shell")
+	if err != nil {
+		return fullChromium(t)
+	}
+	if _, isBenchmark := t.(*testing.B); isBenchmark || *shots != "" {
 		return startBrowser(t, path)
 	}
-	return fullChromium(t)
+	// Tests need frames and layout, but no pixels. Without memory for tiles, the browser rasterizes none.
+	return startBrowser(t, path, chromedp.Flag("force-gpu-mem-available-mb", "0"))
 }
 
 // fullChromium starts a browser that can also install apps and show notifications.
 func fullChromium(t testing.TB) context.Context {
 	t.Helper()
-	path := testenv.Program(t, "chromium")
-	return startBrowser(t, path)
+	return startBrowser(t, testenv.Program(t, "chromium"))
 }
 
-func startBrowser(t testing.TB, path string) context.Context {
+func startBrowser(t testing.TB, path string, options ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
 	testenv.StartsProcesses(t)
-	ctx, cancel := chromedp.NewExecAllocator(t.Context(), chromedp.ExecPath(path), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1400, 900),
+	options = append(options, chromedp.ExecPath(path), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1400, 900),
 		chromedp.NoFirstRun, chromedp.UserDataDir(t.TempDir()), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-sync", true),
 		chromedp.Flag("disable-background-networking", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("ignore-certificate-errors", true),
 		chromedp.Flag("disable-background-timer-throttling", true), chromedp.Flag("disable-renderer-backgrounding", true), chromedp.Flag("disable-backgrounding-occluded-windows", true),
 		// Each window would otherwise start renderers for its toolbar, and a spare one.
 		chromedp.Flag("disable-features", "PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton,SpareRendererForSitePerProcess"),
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"))
+	ctx, cancel := chromedp.NewExecAllocator(t.Context(), options...)
 	t.Cleanup(cancel)
 	browser, end := chromedp.NewContext(ctx)
 	t.Cleanup(func() {

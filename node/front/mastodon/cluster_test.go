@@ -25,6 +25,7 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/services/accounts/users"
 	"grapevine/store/memdb"
+	"grapevine/testnet/testenv"
 )
 
 const password = "a long password"
@@ -46,6 +47,7 @@ var shared struct {
 }
 
 func TestMain(m *testing.M) {
+	testenv.RelaxGC()
 	code := m.Run()
 	if shared.cluster != nil {
 		shared.close()
