@@ -27,7 +27,7 @@ func TestOperatorRoutesAreServedOnlyOnAdminListener(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
 	asOperator := []string{"Authorization", "Bearer " + opToken}
-	for path, item := range a.huma.OpenAPI().Paths {
+	for path, item := range a.spec().Paths {
 		if item.Get == nil {
 			continue
 		}

@@ -58,7 +58,7 @@ func (a *api) renderDocs() ([]byte, error) {
 		return nil, fmt.Errorf("docs: %w", err)
 	}
 	var b bytes.Buffer
-	err = t.Execute(&b, docsOf(a.huma.OpenAPI()))
+	err = t.Execute(&b, docsOf(a.spec()))
 	return b.Bytes(), err
 }
 

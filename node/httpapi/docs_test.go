@@ -48,7 +48,7 @@ func TestTheDocumentationShowsEveryOperationParameterAndSchema(t *testing.T) {
 			}
 		}
 	}
-	for name := range a.huma.OpenAPI().Components.Schemas.Map() {
+	for name := range a.spec().Components.Schemas.Map() {
 		if !strings.Contains(page, `<article id="schema-`+name+`"`) {
 			t.Errorf("the schema %s is not there", name)
 		}

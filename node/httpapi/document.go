@@ -10,7 +10,7 @@ import (
 // are relaxed here, because a later release may add members, and their lists are marked as never
 // null.
 func (a *api) document() ([]byte, error) {
-	b, err := json.Marshal(a.huma.OpenAPI())
+	b, err := json.Marshal(a.spec())
 	if err != nil {
 		return nil, err
 	}

@@ -101,6 +101,7 @@ type api struct {
 	mux       *http.ServeMux
 	needs     map[string]access // by pattern; routes that check no token may be missing
 	huma      huma.API
+	lazy      *lazyMux
 	setUp     func()                 // registers the routes on the first request, because that takes longer than the rest of node startup
 	openapi   func() ([]byte, error) // generated on first use
 	profiling sync.Mutex             // held while a profile is recorded
@@ -114,7 +115,8 @@ func New(c Config) (http.Handler, error) {
 	c.Log, c.Metrics = cmp.Or(c.Log, slog.Default()), cmp.Or(c.Metrics, prometheus.NewRegistry())
 	a := &api{Config: c, seals: newSeals(c.Secrets), mux: http.NewServeMux(), needs: map[string]access{}}
 	exactNames()
-	a.huma = humago.New(a.mux, a.humaConfig())
+	a.lazy = &lazyMux{ServeMux: a.mux}
+	a.huma = humago.New(a.lazy, a.humaConfig())
 	a.setUp = sync.OnceFunc(a.routes)
 	a.openapi = sync.OnceValues(a.document)
 	a.Handler = a.Gateway.Mount(a)

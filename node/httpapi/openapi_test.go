@@ -117,7 +117,7 @@ func (o documented) authorize(r *http.Request) {
 
 func operationsOf(a *api) []documented {
 	var all []documented
-	for path, item := range a.huma.OpenAPI().Paths {
+	for path, item := range a.spec().Paths {
 		for _, op := range []*huma.Operation{item.Get, item.Post, item.Put, item.Patch, item.Delete} {
 			if op != nil {
 				all = append(all, documented{op, path})
@@ -322,7 +322,7 @@ func checkSchema(t *testing.T, a *api, op documented, rec *httptest.ResponseReco
 	}
 	for _, value := range values {
 		var faults huma.ValidateResult
-		huma.Validate(a.huma.OpenAPI().Components.Schemas, content.Schema, huma.NewPathBuffer([]byte{}, 0), huma.ModeReadFromServer, value, &faults)
+		huma.Validate(a.spec().Components.Schemas, content.Schema, huma.NewPathBuffer([]byte{}, 0), huma.ModeReadFromServer, value, &faults)
 		if len(faults.Errors) > 0 {
 			t.Errorf("%s: %v in %s is not of its schema: %v", op, value, rec.Body, faults.Errors)
 		}

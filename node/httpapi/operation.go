@@ -86,7 +86,7 @@ func (a *api) humaConfig() huma.Config {
 				Description: guide,
 			},
 			Servers:    []*huma.Server{{URL: "/", Description: "Any node."}},
-			Components: sharedComponents(registry),
+			Components: sharedComponents(&lockedRegistry{Registry: registry}),
 			Tags:       groups(),
 		},
 		Formats:       map[string]huma.Format{"application/json": format, "json": format},
@@ -151,9 +151,16 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 	}
 }
 
-// register adds an operation to huma: it completes its documentation and its handler, and checks tokens.
+// register adds an operation. It is compiled again for each one, so addOperation does all that needs no types.
+//
+//go:noinline
 func register[I, O any](a *api, need access, op huma.Operation, h func(context.Context, *I) (*O, error)) {
-	_, hasBody := reflect.TypeFor[I]().FieldByName("Body")
+	a.addOperation(need, op, reflect.TypeFor[I](), func(op huma.Operation) { huma.Register(a.huma, op, wrapHandler(h)) })
+}
+
+// addOperation completes an operation's documentation, has its tokens checked, and routes it.
+func (a *api) addOperation(need access, op huma.Operation, input reflect.Type, toHuma func(huma.Operation)) {
+	_, hasBody := input.FieldByName("Body")
 	if op.DefaultStatus == 0 {
 		op.DefaultStatus = http.StatusOK
 	}
@@ -170,7 +177,7 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 		next(ctx)
 	})
 	a.needs[op.Method+" "+op.Path] = need
-	huma.Register(a.huma, op, wrapHandler(h))
+	a.lazy.add(op.Method+" "+op.Path, func() { toHuma(op) })
 }
 
 // wrapHandler returns a handler that also seals list cursors and converts errors.
