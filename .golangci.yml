@@ -62,7 +62,7 @@ linters:
       # A panic is recovered as it is, never wrapped.
       - source: http\.ErrAbortHandler
         linters: [errorlint]
-      - path: (_test\.go|/p2ptest/|/storetest/|/servicetest/)
+      - path: (_test\.go|/p2ptest/|/storetest/|/servicetest/|/browsertest/)
         linters: [errcheck, bodyclose]
 
 formatters:

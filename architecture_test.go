@@ -23,7 +23,7 @@ var layers = [][]string{
 	5: {"services/fanout", "services/federation", "services/accounts/oauth", "services/content/media", "services/feeds/live", "services/integrations/changes", "services/transfer/bulkimport", "services/discovery/insights", "services/discovery/search", "services/discovery/search/segments", "services/integrations/webhooks", "services/feeds/push", "services/integrations/jobs", "services/integrations/jobs/builtin", "services/moderation", "node/outbound/mail", "services/content/previews", "services/integrations/objects", "node/config", "node/certs", "node/rotation", "node/upgrade", "node/founding", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/roster", "node/ops/loadgen", "node/ops/health", "node/transfer/sqlreplica", "node/transfer/dump"},
 	6: {"services/content/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "services/transfer/restore", "services/transfer/takeover"},
 	7: {"node", "node/transfer/frommastodon"},
-	8: {"testnet/...", "testnet/simcluster", "testnet/realnode"},
+	8: {"testnet/...", "testnet/simcluster", "testnet/realnode", "testnet/browsertest"},
 	9: {"cmd/grapevine"},
 }
 
@@ -42,7 +42,7 @@ var families = [][]string{
 }
 
 // helpers are packages for tests. Only tests and other helpers may import them.
-var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest", "testnet/pgtest", "testnet/simcluster", "testnet/realnode"}
+var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest", "testnet/pgtest", "testnet/simcluster", "testnet/realnode", "testnet/browsertest"}
 
 // boundary restricts an import to a few packages.
 type boundary struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"grapevine/node/config"
+	"grapevine/testnet/browsertest"
 )
 
 // unnamed returns controls without an accessible name, and errors in the page's outline.
@@ -58,32 +59,32 @@ var dashboard = map[string]string{
 }
 
 // adminPage opens the app for an admin who has written one post, and also has the operator token.
-func adminPage(t *testing.T) *tab {
+func adminPage(t *testing.T) *browsertest.Tab {
 	t.Helper()
-	s := &fixture{chromium(t), newTestCluster(t, 1)}
-	a := s.admin(t, "ada")
-	a.post("To be read by @ada #aloud")
-	p := s.page(a, "/home")
-	p.run(`sessionStorage.setItem('operator-token', '` + config.Secret{1}.OperatorToken() + `')`)
-	p.reload()
-	p.visible(`#nav [href="/moderation"]`)
+	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: browsertest.NewCluster(t, 1)}
+	a := s.Admin(t, "ada")
+	a.Post("To be read by @ada #aloud")
+	p := s.Page(a, "/home")
+	p.Run(`sessionStorage.setItem('operator-token', '` + config.Secret{1}.OperatorToken() + `')`)
+	p.Reload()
+	p.Visible(`#nav [href="/moderation"]`)
 	return p
 }
 
-// visit opens a view, and waits until it has loaded.
-func (p *tab) visit(path string) {
-	p.t.Helper()
-	p.goTo(path)
-	p.until(`Boolean(document.querySelector('main h1')) && !document.querySelector('main .loading')`)
+// openView opens a view, and waits until it has loaded.
+func openView(p *browsertest.Tab, path string) {
+	p.T.Helper()
+	p.GoTo(path)
+	p.Until(`Boolean(document.querySelector('main h1')) && !document.querySelector('main .loading')`)
 }
 
-func (p *tab) checkOutline(what string) {
-	p.t.Helper()
+func checkOutline(p *browsertest.Tab, what string) {
+	p.T.Helper()
 	for theme, width := range map[string]int64{"light": 360, "dark": 1600} {
-		p.run(`document.documentElement.dataset.theme = '` + theme + `'`)
-		p.do(chromedp.EmulateViewport(width, 800))
-		if bad := p.evaluate(unnamed); bad != "" {
-			p.t.Errorf("%s, %s, %d wide: %s", what, theme, width, bad)
+		p.Run(`document.documentElement.dataset.theme = '` + theme + `'`)
+		p.Do(chromedp.EmulateViewport(width, 800))
+		if bad := p.Evaluate(unnamed); bad != "" {
+			p.T.Errorf("%s, %s, %d wide: %s", what, theme, width, bad)
 		}
 	}
 }
@@ -92,11 +93,11 @@ func TestEveryViewIsAccessibleAtAllWidths(t *testing.T) {
 	t.Parallel()
 	p := adminPage(t)
 	for _, path := range slices.Concat(views, slices.Sorted(maps.Keys(dashboard))) {
-		p.visit(path)
-		p.visible(cmp.Or(dashboard[path], "main h1"))
-		p.lacks("main", "not found", "Not found", "Could not load")
-		p.checkOutline(path)
-		p.checkLayout(strings.ReplaceAll(path[1:], "/", "-"))
+		openView(p, path)
+		p.Visible(cmp.Or(dashboard[path], "main h1"))
+		p.Lacks("main", "not found", "Not found", "Could not load")
+		checkOutline(p, path)
+		p.CheckLayout(strings.ReplaceAll(path[1:], "/", "-"))
 	}
 }
 
@@ -110,15 +111,15 @@ func TestEveryViewIsTranslatedAndFits(t *testing.T) {
 	t.Parallel()
 	p := adminPage(t)
 	for _, c := range []struct{ language, direction, settings string }{{"de", "ltr", "Einstellungen"}, {"ar", "rtl", "الإعدادات"}} {
-		p.run(`localStorage.setItem('language', '` + c.language + `')`)
-		p.reload()
-		p.shows(`html[lang=`+c.language+`][dir=`+c.direction+`] #nav`, c.settings)
+		p.Run(`localStorage.setItem('language', '` + c.language + `')`)
+		p.Reload()
+		p.Shows(`html[lang=`+c.language+`][dir=`+c.direction+`] #nav`, c.settings)
 		for _, path := range views {
-			p.visit(path)
-			if found := p.evaluate(english); c.language == "ar" && found != "" {
+			openView(p, path)
+			if found := p.Evaluate(english); c.language == "ar" && found != "" {
 				t.Errorf("%s is not translated: %s", path, found)
 			}
-			p.checkNothingClipped(path + " in " + c.language)
+			p.CheckNothingClipped(path + " in " + c.language)
 		}
 	}
 }

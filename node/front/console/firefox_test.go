@@ -15,6 +15,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
 
+	"grapevine/testnet/browsertest"
 	"grapevine/testnet/testenv"
 )
 
@@ -140,7 +141,7 @@ func (f *firefoxConn) do(method string, params map[string]any) json.RawMessage {
 
 func TestThePageWorksInFirefox(t *testing.T) {
 	t.Parallel()
-	v, f := newTestCluster(t, 1), firefox(t)
+	v, f := browsertest.NewCluster(t, 1), firefox(t)
 	f.do("session.new", map[string]any{"capabilities": map[string]any{}})
 	f.do("session.subscribe", map[string]any{"events": []string{"log.entryAdded"}})
 	var tree struct{ Contexts []struct{ Context string } }
@@ -148,7 +149,7 @@ func TestThePageWorksInFirefox(t *testing.T) {
 		t.Fatalf("%v: no tab", err)
 	}
 	tab := tree.Contexts[0].Context
-	f.do("browsingContext.navigate", map[string]any{"context": tab, "url": v.urls[0], "wait": "complete"})
+	f.do("browsingContext.navigate", map[string]any{"context": tab, "url": v.URLs[0], "wait": "complete"})
 	var seen struct{ Result struct{ Type, Value string } }
 	if err := json.Unmarshal(f.do("script.evaluate", map[string]any{"expression": visit, "awaitPromise": true, "target": map[string]any{"context": tab}}), &seen); err != nil {
 		t.Fatal(err)

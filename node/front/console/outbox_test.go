@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+
+	"grapevine/testnet/browsertest"
 )
 
 func TestOutbox(t *testing.T) {
 	t.Parallel()
-	runCases(t, cases{
+	browsertest.RunCases(t, browsertest.Cases{
 		"what is written offline is sent once and in order, by one of the tabs": sentOnceInOrder,
 		"a request that hangs is repeated, and Retry-After is honoured":         repeatedWithPauses,
 		"a post that is refused later is kept":                                  refusedIsKept,
@@ -27,93 +29,93 @@ func TestOutbox(t *testing.T) {
 }
 
 // queue writes a post that cannot be sent now.
-func (p *tab) queue(text string, waiting int) {
-	p.t.Helper()
-	p.fill("#post-text", text)
-	p.click(".composer [type=submit]")
-	p.shows("#unsent", fmt.Sprint(waiting, " post"))
-	p.has("#post-text", "")
+func queue(p *browsertest.Tab, text string, waiting int) {
+	p.T.Helper()
+	p.Fill("#post-text", text)
+	p.Click(".composer [type=submit]")
+	p.Shows("#unsent", fmt.Sprint(waiting, " post"))
+	p.Has("#post-text", "")
 }
 
-func (p *tab) awaitEmptyOutbox() {
-	p.t.Helper()
-	p.until(`!document.querySelector('#unsent')`)
+func awaitEmptyOutbox(p *browsertest.Tab) {
+	p.T.Helper()
+	p.Until(`!document.querySelector('#unsent')`)
 }
 
 // wantPosts checks the texts of an account's posts, oldest first, and returns the posts.
-func (a *account) wantPosts(want ...string) (posts []map[string]any) {
-	a.t.Helper()
+func wantPosts(a *browsertest.Account, want ...string) (posts []map[string]any) {
+	a.T.Helper()
 	var texts []string
-	for _, item := range slices.Backward(a.call("GET", "/v1/users/me/posts", nil)["items"].([]any)) {
+	for _, item := range slices.Backward(a.Call("GET", "/v1/users/me/posts", nil)["items"].([]any)) {
 		post := item.(map[string]any)
 		posts, texts = append(posts, post), append(texts, post["text"].(string))
 	}
 	if !slices.Equal(texts, want) {
-		a.t.Fatalf("the posts are %q, want %q", texts, want)
+		a.T.Fatalf("the posts are %q, want %q", texts, want)
 	}
 	return posts
 }
 
 // wantRepeats checks that there were at least so many attempts, and that they were all the same.
-func wantRepeats(t *testing.T, attempts <-chan attempt, least int) {
+func wantRepeats(t *testing.T, attempts <-chan browsertest.Attempt, least int) {
 	t.Helper()
 	if len(attempts) < least {
 		t.Fatalf("%d attempts, want at least %d", len(attempts), least)
 	}
 	for first := <-attempts; len(attempts) > 0; {
-		if next := <-attempts; next != first || first.key == "" {
+		if next := <-attempts; next != first || first.Key == "" {
 			t.Errorf("%+v was repeated as %+v", first, next)
 		}
 	}
 }
 
-func sentOnceInOrder(t *testing.T, s *fixture) {
-	a := s.join(t, "queuer")
-	p, x := s.behind(a, "/home")
-	p.awaitWorker()
-	other := p.openSibling(x.URL + "/home")
-	other.visible("#post-text")
-	attempts := x.onPost(func(_ int, w http.ResponseWriter, r *http.Request, node http.Handler) { node.ServeHTTP(w, r) })
-	p.goOffline(x)
+func sentOnceInOrder(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "queuer")
+	p, x := s.Behind(a, "/home")
+	p.AwaitWorker()
+	other := p.OpenSibling(x.URL + "/home")
+	other.Visible("#post-text")
+	attempts := x.OnPost(func(_ int, w http.ResponseWriter, r *http.Request, node http.Handler) { node.ServeHTTP(w, r) })
+	p.GoOffline(x)
 
-	p.queue("first", 1)
+	queue(p, "first", 1)
 	picture := filepath.Join(t.TempDir(), "grey.png")
 	if err := os.WriteFile(picture, plainPicture(t), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p.fill("#post-text", "a thread")
-	p.do(chromedp.SetUploadFiles("#post-files", []string{picture}))
-	p.click(`.composer [aria-label="Add a post to the thread"]`)
-	p.fill("#post-text-2", "goes on")
-	p.click(".composer [type=submit]")
-	p.press("Add alt text")
-	p.fill("#alt-text", "Grey & more grey")
-	p.click("dialog .main")
-	p.click(".composer [type=submit]")
-	other.shows("#unsent", "3 posts are waiting")
-	p.reload()
-	p.click("#unsent")
-	p.shows("#outbox", "1 attachment")
-	p.checkLayout("outbox")
+	p.Fill("#post-text", "a thread")
+	p.Do(chromedp.SetUploadFiles("#post-files", []string{picture}))
+	p.Click(`.composer [aria-label="Add a post to the thread"]`)
+	p.Fill("#post-text-2", "goes on")
+	p.Click(".composer [type=submit]")
+	p.Press("Add alt text")
+	p.Fill("#alt-text", "Grey & more grey")
+	p.Click("dialog .main")
+	p.Click(".composer [type=submit]")
+	other.Shows("#unsent", "3 posts are waiting")
+	p.Reload()
+	p.Click("#unsent")
+	p.Shows("#outbox", "1 attachment")
+	p.CheckLayout("outbox")
 
-	x.mend()
-	p.awaitEmptyOutbox()
-	other.awaitEmptyOutbox()
-	other.shows(".post .text", "first")
-	posts := a.wantPosts("first", "a thread", "goes on")
+	x.Mend()
+	awaitEmptyOutbox(p)
+	awaitEmptyOutbox(other)
+	other.Shows(".post .text", "first")
+	posts := wantPosts(a, "first", "a thread", "goes on")
 	media, _ := posts[1]["media"].([]any)
 	if len(media) != 1 || media[0].(map[string]any)["description"] != "Grey & more grey" || posts[2]["reply_to"] != posts[1]["id"] || len(attempts) != 3 {
 		t.Errorf("after %d requests: %v", len(attempts), posts)
 	}
 }
 
-func repeatedWithPauses(t *testing.T, s *fixture) {
-	a := s.join(t, "repeater")
-	p, x := s.behind(a, "/home")
+func repeatedWithPauses(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "repeater")
+	p, x := s.Behind(a, "/home")
 	const pause = 3 * time.Second
 	var refusedAt atomic.Pointer[time.Time]
 	var isFree atomic.Bool
-	attempts := x.onPost(func(n int, w http.ResponseWriter, r *http.Request, node http.Handler) {
+	attempts := x.OnPost(func(n int, w http.ResponseWriter, r *http.Request, node http.Handler) {
 		if at := refusedAt.Load(); at != nil && time.Since(*at) < pause {
 			t.Errorf("the page tried again after %v", time.Since(*at))
 		}
@@ -130,35 +132,35 @@ func repeatedWithPauses(t *testing.T, s *fixture) {
 		}
 	})
 	// The first time limit ends when the test says so.
-	p.run(`{ const really = AbortSignal.timeout; window.limit = new AbortController(); AbortSignal.timeout = () => (AbortSignal.timeout = really, limit.signal) }`)
-	p.fill("#post-text", "patience")
-	p.click(".composer [type=submit]")
-	p.refreshed(`[...document.querySelectorAll('.post .text')].some(n => n.textContent === 'patience')`)
-	p.run(`limit.abort()`)
-	p.click("#unsent")
-	p.shows("#outbox", "The server is busy")
-	p.press("Try again")
+	p.Run(`{ const really = AbortSignal.timeout; window.limit = new AbortController(); AbortSignal.timeout = () => (AbortSignal.timeout = really, limit.signal) }`)
+	p.Fill("#post-text", "patience")
+	p.Click(".composer [type=submit]")
+	p.Refreshed(`[...document.querySelectorAll('.post .text')].some(n => n.textContent === 'patience')`)
+	p.Run(`limit.abort()`)
+	p.Click("#unsent")
+	p.Shows("#outbox", "The server is busy")
+	p.Press("Try again")
 	isFree.Store(true)
-	p.awaitEmptyOutbox()
+	awaitEmptyOutbox(p)
 	wantRepeats(t, attempts, 3)
-	a.wantPosts("patience")
+	wantPosts(a, "patience")
 }
 
-func refusedIsKept(t *testing.T, s *fixture) {
-	a, other := s.join(t, "refused"), s.join(t, "retractor")
-	a.follow(other)
-	id := other.post("soon gone")
-	p, x := s.behind(a, "/home")
-	p.awaitWorker()
-	p.refreshed(`Boolean(document.querySelector('.post'))`)
-	x.cut()
-	p.typeAt(".post", "r")
-	p.fill("dialog textarea", "too late")
-	p.click("dialog .composer [type=submit]")
-	p.shows("#unsent", "1 post is waiting")
-	p.queue("unaffected", 2)
-	other.call("DELETE", "/v1/posts/"+id, nil)
-	x.onPost(func(n int, w http.ResponseWriter, r *http.Request, node http.Handler) {
+func refusedIsKept(t *testing.T, s *browsertest.Fixture) {
+	a, other := s.Join(t, "refused"), s.Join(t, "retractor")
+	a.Follow(other)
+	id := other.Post("soon gone")
+	p, x := s.Behind(a, "/home")
+	p.AwaitWorker()
+	p.Refreshed(`Boolean(document.querySelector('.post'))`)
+	x.Cut()
+	p.TypeAt(".post", "r")
+	p.Fill("dialog textarea", "too late")
+	p.Click("dialog .composer [type=submit]")
+	p.Shows("#unsent", "1 post is waiting")
+	queue(p, "unaffected", 2)
+	other.Call("DELETE", "/v1/posts/"+id, nil)
+	x.OnPost(func(n int, w http.ResponseWriter, r *http.Request, node http.Handler) {
 		if n != 2 {
 			node.ServeHTTP(w, r)
 			return
@@ -166,21 +168,21 @@ func refusedIsKept(t *testing.T, s *fixture) {
 		node.ServeHTTP(httptest.NewRecorder(), r) // the reload interrupts its first attempt
 		<-r.Context().Done()
 	})
-	x.mend()
-	p.shows(".post .text", "unaffected")
-	p.reload()
-	p.shows("#unsent", "1 post was not sent")
-	p.click("#unsent")
-	p.shows("#outbox .wrong", "there is no such post")
-	p.until(`document.querySelectorAll('#outbox > li').length === 1`)
-	p.screenshot("outbox-refused", 390, 800)
-	p.run(`navigator.clipboard.writeText = async (text) => { window.copied = text }`)
-	p.press("Copy text")
-	p.until(`window.copied === 'too late'`)
-	p.press("Discard")
-	p.click("dialog [type=submit]")
-	p.awaitEmptyOutbox()
-	a.wantPosts("unaffected")
+	x.Mend()
+	p.Shows(".post .text", "unaffected")
+	p.Reload()
+	p.Shows("#unsent", "1 post was not sent")
+	p.Click("#unsent")
+	p.Shows("#outbox .wrong", "there is no such post")
+	p.Until(`document.querySelectorAll('#outbox > li').length === 1`)
+	p.Screenshot("outbox-refused", 390, 800)
+	p.Run(`navigator.clipboard.writeText = async (text) => { window.copied = text }`)
+	p.Press("Copy text")
+	p.Until(`window.copied === 'too late'`)
+	p.Press("Discard")
+	p.Click("dialog [type=submit]")
+	awaitEmptyOutbox(p)
+	wantPosts(a, "unaffected")
 }
 
 // loseReplies passes a post on to the node, and answers as a proxy whose node has died.
@@ -189,97 +191,97 @@ func loseReplies(_ int, w http.ResponseWriter, r *http.Request, node http.Handle
 	w.WriteHeader(http.StatusBadGateway)
 }
 
-func forgottenKey(t *testing.T, s *fixture) {
-	a := s.join(t, "sleeper")
-	p, x := s.behind(a, "/home")
-	x.onPost(loseReplies)
-	p.queue("long ago", 1)
-	p.run(`{ const really = Date.now; Date.now = () => really() + 48 * 3600e3 }`)
-	p.click("#unsent")
-	p.shows("#outbox .wrong", "may have been published already")
-	a.wantPosts("long ago")
+func forgottenKey(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "sleeper")
+	p, x := s.Behind(a, "/home")
+	x.OnPost(loseReplies)
+	queue(p, "long ago", 1)
+	p.Run(`{ const really = Date.now; Date.now = () => really() + 48 * 3600e3 }`)
+	p.Click("#unsent")
+	p.Shows("#outbox .wrong", "may have been published already")
+	wantPosts(a, "long ago")
 }
 
-func waitsForItsAccount(t *testing.T, s *fixture) {
-	a, next := s.join(t, "expiring"), s.join(t, "successor")
-	p, x := s.behind(a, "/home")
-	p.awaitWorker()
+func waitsForItsAccount(t *testing.T, s *browsertest.Fixture) {
+	a, next := s.Join(t, "expiring"), s.Join(t, "successor")
+	p, x := s.Behind(a, "/home")
+	p.AwaitWorker()
 	expire := func(text string) {
-		x.cut()
-		p.queue(text, 1)
-		a.token = p.evaluate(`localStorage.token`)
-		a.call("DELETE", "/v1/sessions/current", nil)
-		x.mend()
+		x.Cut()
+		queue(p, text, 1)
+		a.Token = p.Evaluate(`localStorage.token`)
+		a.Call("DELETE", "/v1/sessions/current", nil)
+		x.Mend()
 	}
 	expire("after logging in again")
-	p.logInAs(a)
-	p.shows(".post .text", "after logging in again")
-	p.awaitEmptyOutbox()
+	logInAs(p, a)
+	p.Shows(".post .text", "after logging in again")
+	awaitEmptyOutbox(p)
 
 	expire("never under another name")
-	p.logInAs(next)
-	p.keeps(false, a.id, "never under another name")
+	logInAs(p, next)
+	p.Keeps(false, a.ID, "never under another name")
 
-	x.cut()
-	p.queue("not lost silently", 1)
-	p.click("#account button")
-	p.shows("dialog", "1 post has not been sent")
-	p.press("Cancel")
-	p.visible("#unsent")
-	p.click("#account button")
-	p.press("Discard and log out")
-	p.keeps(false, next.id, "not lost silently")
-	next.wantPosts()
+	x.Cut()
+	queue(p, "not lost silently", 1)
+	p.Click("#account button")
+	p.Shows("dialog", "1 post has not been sent")
+	p.Press("Cancel")
+	p.Visible("#unsent")
+	p.Click("#account button")
+	p.Press("Discard and log out")
+	p.Keeps(false, next.ID, "not lost silently")
+	wantPosts(next)
 }
 
-func withoutWorkers(t *testing.T, s *fixture) {
-	a := s.join(t, "insecure")
-	p, x := s.behind(a, "/home")
-	p.runFirst(`delete Navigator.prototype.serviceWorker; delete Navigator.prototype.locks; delete window.caches; window.isSecureContext = false`)
-	p.reload()
-	p.visible("#post-text")
-	x.cut()
-	p.queue("in the clear", 1)
-	x.mend()
-	p.awaitEmptyOutbox()
-	a.wantPosts("in the clear")
-	p.goTo("/settings/notifications")
-	p.visible("#push")
-	p.until(`!document.querySelector('#push-switch')`)
+func withoutWorkers(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "insecure")
+	p, x := s.Behind(a, "/home")
+	runFirst(p, `delete Navigator.prototype.serviceWorker; delete Navigator.prototype.locks; delete window.caches; window.isSecureContext = false`)
+	p.Reload()
+	p.Visible("#post-text")
+	x.Cut()
+	queue(p, "in the clear", 1)
+	x.Mend()
+	awaitEmptyOutbox(p)
+	wantPosts(a, "in the clear")
+	p.GoTo("/settings/notifications")
+	p.Visible("#push")
+	p.Until(`!document.querySelector('#push-switch')`)
 }
 
 func TestAPostIsSentOnceIfItsNodeDiesAfterWriting(t *testing.T) {
 	t.Parallel()
-	s := &fixture{chromium(t), newTestCluster(t, 3)}
-	a := s.join(t, "ada")
-	p, x := s.behind(a, "/home")
+	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: browsertest.NewCluster(t, 3)}
+	a := s.Join(t, "ada")
+	p, x := s.Behind(a, "/home")
 	var want []string
 	for victim := range 2 {
 		written := make(chan int, 1)
-		attempts := x.onPost(func(n int, w http.ResponseWriter, r *http.Request, node http.Handler) {
+		attempts := x.OnPost(func(n int, w http.ResponseWriter, r *http.Request, node http.Handler) {
 			if n > 1 {
 				node.ServeHTTP(w, r)
 				return
 			}
 			reply := httptest.NewRecorder()
 			node.ServeHTTP(reply, r)
-			x.isDown.Store(true)
+			x.IsDown.Store(true)
 			written <- reply.Code
 			panic(http.ErrAbortHandler)
 		})
 		want = append(want, fmt.Sprint("the last words of node ", victim))
-		p.queue(want[victim], 1)
+		queue(p, want[victim], 1)
 		if status := <-written; status != http.StatusCreated {
 			t.Fatalf("the node answered %d", status)
 		}
-		x.cut()
-		s.v.crash(victim)
-		a.url = s.v.urls[victim+1]
-		x.leadTo(a.url)
-		x.mend()
-		p.reload()
-		p.keeps(false, `"failures"`)
+		x.Cut()
+		s.Cluster.Crash(victim)
+		a.URL = s.Cluster.URLs[victim+1]
+		x.LeadTo(a.URL)
+		x.Mend()
+		p.Reload()
+		p.Keeps(false, `"failures"`)
 		wantRepeats(t, attempts, 2)
-		a.wantPosts(want...)
+		wantPosts(a, want...)
 	}
 }

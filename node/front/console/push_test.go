@@ -23,6 +23,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"grapevine/services/platform/delivery"
+	"grapevine/testnet/browsertest"
 )
 
 // pushService stands in for a browser's push service, which Chromium lacks here. It has one subscription.
@@ -57,7 +58,7 @@ func (s *pushService) next(t *testing.T) string {
 	var body []byte
 	select {
 	case body = <-s.messages:
-	case <-time.After(waitTimeout):
+	case <-time.After(browsertest.WaitTimeout):
 		t.Fatal("no push message was sent")
 	}
 	salt, sender, sealed := body[:16], body[21:86], body[86:]
@@ -76,64 +77,64 @@ func (s *pushService) next(t *testing.T) string {
 }
 
 // runFirst runs a script in this page, and before the app in each one after it.
-func (p *tab) runFirst(script string) {
-	p.t.Helper()
-	if _, err := chromedp.Call(p.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: script, RunImmediately: new(true)}); err != nil {
-		p.t.Fatal(err)
+func runFirst(p *browsertest.Tab, script string) {
+	p.T.Helper()
+	if _, err := chromedp.Call(p.Ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: script, RunImmediately: new(true)}); err != nil {
+		p.T.Fatal(err)
 	}
 }
 
-func (p *tab) permitNotifications(origin string, setting browser.PermissionSetting) {
-	p.t.Helper()
+func permitNotifications(p *browsertest.Tab, origin string, setting browser.PermissionSetting) {
+	p.T.Helper()
 	params := browser.SetPermissionParams{Permission: &browser.PermissionDescriptor{Name: "notifications"}, Setting: setting, Origin: origin}
-	if _, err := chromedp.CallBrowser(p.ctx, browser.SetPermission, params); err != nil {
-		p.t.Fatal(err)
+	if _, err := chromedp.CallBrowser(p.Ctx, browser.SetPermission, params); err != nil {
+		p.T.Fatal(err)
 	}
 }
 
 // pusher returns a function that hands a message to the service worker of an origin.
-func (p *tab) pusher(origin string) func(message string) {
-	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.ctx, waitTimeout)
+func pusher(p *browsertest.Tab, origin string) func(message string) {
+	p.T.Helper()
+	ctx, cancel := context.WithTimeout(p.Ctx, browsertest.WaitTimeout)
 	defer cancel()
 	updates := chromedp.Events(ctx, serviceworker.WorkerRegistrationUpdated)
 	if _, err := chromedp.Call(ctx, serviceworker.Enable, cdp.Empty{}); err != nil {
-		p.t.Fatal(err)
+		p.T.Fatal(err)
 	}
 	for update := range updates {
 		if len(update.Registrations) == 0 {
 			continue
 		}
 		// An idle worker is stopped, and cannot be attached to.
-		command(p, serviceworker.StartWorker, serviceworker.StartWorkerParams{ScopeURL: origin + "/"})
+		browsertest.Command(p, serviceworker.StartWorker, serviceworker.StartWorkerParams{ScopeURL: origin + "/"})
 		return func(message string) {
 			params := serviceworker.DeliverPushMessageParams{Origin: origin, RegistrationID: update.Registrations[0].RegistrationID, Data: message}
-			if _, err := chromedp.Call(p.ctx, serviceworker.DeliverPushMessage, params); err != nil {
-				p.t.Fatal(err)
+			if _, err := chromedp.Call(p.Ctx, serviceworker.DeliverPushMessage, params); err != nil {
+				p.T.Fatal(err)
 			}
 		}
 	}
-	p.t.Fatal("there is no service worker")
+	p.T.Fatal("there is no service worker")
 	return nil
 }
 
 // serviceWorker attaches to the service worker, to run scripts in it.
-func (p *tab) serviceWorker() *tab {
-	p.t.Helper()
-	for begun := time.Now(); time.Since(begun) < waitTimeout; p.do(chromedp.Sleep(50 * time.Millisecond)) {
-		targets, _ := chromedp.Targets(p.ctx) // then there is none
+func serviceWorker(p *browsertest.Tab) *browsertest.Tab {
+	p.T.Helper()
+	for begun := time.Now(); time.Since(begun) < browsertest.WaitTimeout; p.Do(chromedp.Sleep(50 * time.Millisecond)) {
+		targets, _ := chromedp.Targets(p.Ctx) // then there is none
 		for _, target := range targets {
 			if target.Type == "service_worker" && strings.HasSuffix(target.URL, "/sw.js") {
-				ctx, cancel := chromedp.NewContext(p.ctx, chromedp.WithTargetID(target.TargetID))
-				p.t.Cleanup(cancel)
+				ctx, cancel := chromedp.NewContext(p.Ctx, chromedp.WithTargetID(target.TargetID))
+				p.T.Cleanup(cancel)
 				if err := chromedp.Do(ctx); err != nil { // it lives as long as the context of its first action
-					p.t.Fatal(err)
+					p.T.Fatal(err)
 				}
-				return &tab{t: p.t, ctx: ctx}
+				return &browsertest.Tab{T: p.T, Ctx: ctx}
 			}
 		}
 	}
-	p.t.Fatal("the service worker is not running")
+	p.T.Fatal("the service worker is not running")
 	return nil
 }
 
@@ -146,9 +147,9 @@ const watchShown = `{
 
 const shownNotifications = `(await (await navigator.serviceWorker.ready).getNotifications())`
 
-func (p *tab) isNotified(title, body, path string) {
-	p.t.Helper()
-	p.eventually(fmt.Sprintf(`return %s.some(n => n.title.replace(/[\u2068\u2069]/g, '') === %q && n.body === %q && n.data === %q)`, shownNotifications, title, body, path))
+func isNotified(p *browsertest.Tab, title, body, path string) {
+	p.T.Helper()
+	p.Eventually(fmt.Sprintf(`return %s.some(n => n.title.replace(/[\u2068\u2069]/g, '') === %q && n.body === %q && n.data === %q)`, shownNotifications, title, body, path))
 }
 
 func TestPushMessagesAreShownAndLeadToTheirViews(t *testing.T) {
@@ -158,63 +159,63 @@ func TestPushMessagesAreShownAndLeadToTheirViews(t *testing.T) {
 		t.Fatal(err)
 	}
 	service := &pushService{key, []byte("sixteen bytes ok"), make(chan []byte, 100)}
-	s := &fixture{fullChromium(t), newTestCluster(t, 1, func(v *testCluster) { v.poster = service })}
-	ada, bo := s.join(t, "ada"), s.join(t, "bo")
-	p, x := s.ownProfile(ada, "/settings/notifications")
-	p.runFirst(service.script())
+	s := &browsertest.Fixture{Browser: browsertest.FullChromium(t), Cluster: browsertest.NewCluster(t, 1, func(v *browsertest.Cluster) { v.Poster = service })}
+	ada, bo := s.Join(t, "ada"), s.Join(t, "bo")
+	p, x := ownProfile(s, ada, "/settings/notifications")
+	runFirst(p, service.script())
 
-	p.permitNotifications(x.URL, browser.PermissionSettingDenied)
-	p.refreshed(`document.querySelector('#push')?.textContent.includes('are blocked')`)
-	p.permitNotifications(x.URL, browser.PermissionSettingGranted)
-	p.refreshed(`Boolean(document.querySelector('#push-switch'))`)
-	p.click("#push-switch")
-	p.click("#push [name=follow]")
-	p.shows("#say", "Changes saved")
-	p.checkLayout("push")
-	p.do(chromedp.EmulateViewport(1400, 900)) // wide enough for the button that logs out
-	deliver, worker := p.pusher(x.URL), p.serviceWorker()
-	worker.run(watchShown)
+	permitNotifications(p, x.URL, browser.PermissionSettingDenied)
+	p.Refreshed(`document.querySelector('#push')?.textContent.includes('are blocked')`)
+	permitNotifications(p, x.URL, browser.PermissionSettingGranted)
+	p.Refreshed(`Boolean(document.querySelector('#push-switch'))`)
+	p.Click("#push-switch")
+	p.Click("#push [name=follow]")
+	p.Shows("#say", "Changes saved")
+	p.CheckLayout("push")
+	p.Do(chromedp.EmulateViewport(1400, 900)) // wide enough for the button that logs out
+	deliver, worker := pusher(p, x.URL), serviceWorker(p)
+	worker.Run(watchShown)
 	push := func(message string) {
-		worker.run("self.isShown = false")
+		worker.Run("self.isShown = false")
 		deliver(message)
-		worker.until("isShown") // Chromium can drop a notification if they are listed while it is being shown
+		worker.Until("isShown") // Chromium can drop a notification if they are listed while it is being shown
 	}
 
-	bo.follow(ada) // which is turned off
-	id := bo.post("hello @ada")
+	bo.Follow(ada) // which is turned off
+	id := bo.Post("hello @ada")
 	mention := service.next(t)
 	push(mention)
-	p.isNotified("BO mentioned you", "hello @ada", "/@bo/"+id)
-	worker.run(`registration.getNotifications().then(([notification]) => {
+	isNotified(p, "BO mentioned you", "hello @ada", "/@bo/"+id)
+	worker.Run(`registration.getNotifications().then(([notification]) => {
 		dispatchEvent(Object.assign(new NotificationEvent('notificationclick', { notification }), { waitUntil: (done) => done.catch(() => {}) }));
 	})`)
-	p.shows(".post .text", "hello @ada")
+	p.Shows(".post .text", "hello @ada")
 
 	// A subscription ends with its login, and resumes with the next.
-	ada.call("DELETE", "/v1/sessions", nil)
-	p.goTo("/home")
-	p.refreshed(`!localStorage.token && !localStorage.subscribed`)
-	p.logInAs(ada)
-	p.until(`JSON.parse(localStorage.push).tokenEnd === localStorage.token.slice(-8)`)
-	id = bo.post("@ada, in private", "visibility", "direct")
+	ada.Call("DELETE", "/v1/sessions", nil)
+	p.GoTo("/home")
+	p.Refreshed(`!localStorage.token && !localStorage.subscribed`)
+	logInAs(p, ada)
+	p.Until(`JSON.parse(localStorage.push).tokenEnd === localStorage.token.slice(-8)`)
+	id = bo.Post("@ada, in private", "visibility", "direct")
 	push(service.next(t))
-	p.isNotified("BO sent you a direct message", "@ada, in private", "/messages/post/"+id)
+	isNotified(p, "BO sent you a direct message", "@ada, in private", "/messages/post/"+id)
 
 	// The token of this one has ended, so its details cannot be read.
 	push(mention)
-	p.isNotified("New notification", "hello @ada", "/notifications")
+	isNotified(p, "New notification", "hello @ada", "/notifications")
 
-	p.goTo("/settings/notifications")
-	p.press("Turn off push notifications")
-	p.eventually(`return !localStorage.subscribed && (await fetch('/api/v1/push/subscription', { headers: { Authorization: 'Bearer ' + localStorage.token } })).status === 404`)
-	p.press("Turn on push notifications")
-	p.visible("#push [name=follow]")
-	p.click("#account button")
-	p.eventually(`return !localStorage.subscribed && !localStorage.push && ` + shownNotifications + `.length === 0`)
+	p.GoTo("/settings/notifications")
+	p.Press("Turn off push notifications")
+	p.Eventually(`return !localStorage.subscribed && (await fetch('/api/v1/push/subscription', { headers: { Authorization: 'Bearer ' + localStorage.token } })).status === 404`)
+	p.Press("Turn on push notifications")
+	p.Visible("#push [name=follow]")
+	p.Click("#account button")
+	p.Eventually(`return !localStorage.subscribed && !localStorage.push && ` + shownNotifications + `.length === 0`)
 
-	p.logInAs(bo)
-	p.runFirst(`delete window.PushManager`)
-	p.refreshed(`document.querySelector('#push')?.textContent.includes('does not support')`)
-	p.run(`Object.defineProperties(navigator, { standalone: { value: false }, maxTouchPoints: { value: 5 } })`)
-	p.refreshed(`document.querySelector('#push').textContent.includes('Add to Home Screen')`)
+	logInAs(p, bo)
+	runFirst(p, `delete window.PushManager`)
+	p.Refreshed(`document.querySelector('#push')?.textContent.includes('does not support')`)
+	p.Run(`Object.defineProperties(navigator, { standalone: { value: false }, maxTouchPoints: { value: 5 } })`)
+	p.Refreshed(`document.querySelector('#push').textContent.includes('Add to Home Screen')`)
 }

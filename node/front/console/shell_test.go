@@ -7,11 +7,13 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"grapevine/testnet/browsertest"
 )
 
 func TestShell(t *testing.T) {
 	t.Parallel()
-	runCases(t, cases{
+	browsertest.RunCases(t, browsertest.Cases{
 		"every link with a fragment leads to its view":              fragments,
 		"Back closes what lies over the page":                       backClosesDialogs,
 		"a login lasts in other tabs":                               login,
@@ -24,71 +26,71 @@ func TestShell(t *testing.T) {
 	})
 }
 
-func login(t *testing.T, s *fixture) {
-	a, next := s.join(t, "tabs"), s.join(t, "nextintabs")
-	a.call("POST", "/v1/lists", map[string]string{"title": "Crushes"})
-	p := s.page(a, "/home")
-	p.run(`sessionStorage.setItem('operator-token', 'known to open tabs')`)
-	p.reload()
-	other := p.openSibling(s.v.urls[0] + "/notifications")
-	other.shows("h1", "Notifications")
-	other.until(`sessionStorage.getItem('operator-token') === 'known to open tabs' && !('operator-token' in localStorage)`)
-	p.run(`{ const really = fetch; window.held = []; window.fetch = async (path, how) => {
+func login(t *testing.T, s *browsertest.Fixture) {
+	a, next := s.Join(t, "tabs"), s.Join(t, "nextintabs")
+	a.Call("POST", "/v1/lists", map[string]string{"title": "Crushes"})
+	p := s.Page(a, "/home")
+	p.Run(`sessionStorage.setItem('operator-token', 'known to open tabs')`)
+	p.Reload()
+	other := p.OpenSibling(s.Cluster.URLs[0] + "/notifications")
+	other.Shows("h1", "Notifications")
+	other.Until(`sessionStorage.getItem('operator-token') === 'known to open tabs' && !('operator-token' in localStorage)`)
+	p.Run(`{ const really = fetch; window.held = []; window.fetch = async (path, how) => {
 		const reply = await really(path, how);
 		if (path.startsWith('/v1/lists')) { const text = await reply.text(); reply.text = () => new Promise((done) => held.push(() => done(text))) }
 		return reply;
 	} }`)
-	p.goTo("/lists")
-	p.until(`held.length > 0`)
-	other.click("#account button")
-	p.visible("#login") // here, too
+	p.GoTo("/lists")
+	p.Until(`held.length > 0`)
+	other.Click("#account button")
+	p.Visible("#login") // here, too
 
 	// A late response does not reach the next account.
-	p.send("#login", "username", next.name, "password", "a long password")
-	p.shows("h1", "Lists")
-	p.run(`held[0]()`)
-	p.goTo("/menu")
-	p.run(`history.back()`)
-	p.shows("h1", "Lists")
-	p.lacks("main", "Crushes")
+	p.Send("#login", "username", next.Name, "password", "a long password")
+	p.Shows("h1", "Lists")
+	p.Run(`held[0]()`)
+	p.GoTo("/menu")
+	p.Run(`history.back()`)
+	p.Shows("h1", "Lists")
+	p.Lacks("main", "Crushes")
 }
 
-func sevenTabs(t *testing.T, s *fixture) {
-	a := s.join(t, "many")
-	all := []*tab{s.page(a, "/home")}
+func sevenTabs(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "many")
+	all := []*browsertest.Tab{s.Page(a, "/home")}
 	for range 6 {
-		all = append(all, all[0].openSibling(s.v.urls[0]+"/home"))
+		all = append(all, all[0].OpenSibling(s.Cluster.URLs[0]+"/home"))
 	}
 	for _, p := range all {
-		p.shows("#live", "live")
+		p.Shows("#live", "live")
 	}
-	a.post("for every tab")
+	a.Post("for every tab")
 	for _, p := range all {
-		p.shows(".post .text", "for every tab")
+		p.Shows(".post .text", "for every tab")
 	}
 }
 
-func deepLink(t *testing.T, s *fixture) {
-	a := s.join(t, "deep")
-	p := open(s.browser, t, a.url+"/#/public")
-	p.shows("h1", "Public")
-	p.goTo("/bookmarks")
-	p.fill("#login-name", "deep")
-	p.fill("#login-word", "a long password")
-	p.click("#login [type=submit]")
-	p.shows("h1", "Bookmarks") // the page that was requested
-	p.run(`history.back()`)
-	p.shows("h1", "Public")
+func deepLink(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "deep")
+	p := browsertest.Open(s.Browser, t, a.URL+"/#/public")
+	p.Shows("h1", "Public")
+	p.GoTo("/bookmarks")
+	p.Fill("#login-name", "deep")
+	p.Fill("#login-word", "a long password")
+	p.Click("#login [type=submit]")
+	p.Shows("h1", "Bookmarks") // the page that was requested
+	p.Run(`history.back()`)
+	p.Shows("h1", "Public")
 }
 
-func keys(t *testing.T, s *fixture) {
-	p := open(s.browser, t, s.v.urls[0])
-	p.visible("#signup")
+func keys(t *testing.T, s *browsertest.Fixture) {
+	p := browsertest.Open(s.Browser, t, s.Cluster.URLs[0])
+	p.Visible("#signup")
 	tabTo := func(selector string) {
 		t.Helper()
 		for range 60 {
-			p.do(chromedp.KeyEvent(kb.Tab))
-			if at, err := chromedp.Run(p.ctx, chromedp.Evaluate[bool](`document.activeElement.matches('`+selector+`')`)); err != nil {
+			p.Do(chromedp.KeyEvent(kb.Tab))
+			if at, err := chromedp.Run(p.Ctx, chromedp.Evaluate[bool](`document.activeElement.matches('`+selector+`')`)); err != nil {
 				t.Fatal(err)
 			} else if at {
 				return
@@ -97,101 +99,101 @@ func keys(t *testing.T, s *fixture) {
 		t.Fatalf("no way to %s by Tab", selector)
 	}
 	tabTo("#signup-name")
-	p.do(chromedp.KeyEvent("kay"))
+	p.Do(chromedp.KeyEvent("kay"))
 	tabTo("#signup-word")
-	p.do(chromedp.KeyEvent("a long password" + kb.Enter))
-	p.shows("#account", "@kay")
-	p.visible("#skip-welcome")
+	p.Do(chromedp.KeyEvent("a long password" + kb.Enter))
+	p.Shows("#account", "@kay")
+	p.Visible("#skip-welcome")
 	tabTo("#skip-welcome")
-	p.do(chromedp.KeyEvent(kb.Enter))
-	p.goTo("/home")
-	p.do(chromedp.KeyEvent("c"))
-	p.until(`document.activeElement.matches('dialog #new-text')`)
-	p.do(chromedp.KeyEvent("without a mouse"))
+	p.Do(chromedp.KeyEvent(kb.Enter))
+	p.GoTo("/home")
+	p.Do(chromedp.KeyEvent("c"))
+	p.Until(`document.activeElement.matches('dialog #new-text')`)
+	p.Do(chromedp.KeyEvent("without a mouse"))
 	tabTo("dialog .composer .main")
-	p.do(chromedp.KeyEvent(kb.Enter))
-	p.shows("#say", "Posted")
-	p.goTo("/me")
-	p.shows(".post .text", "without a mouse")
-	p.do(chromedp.KeyEvent("j"))
-	p.until(`document.activeElement.matches('.post')`)
-	p.do(chromedp.KeyEvent("l"))
-	p.until(`document.querySelector('.post .like').ariaPressed === 'true' && document.activeElement.matches('.post')`)
-	p.do(chromedp.KeyEvent("o"))
-	p.shows(".post.focus", "without a mouse") // not the profile of its author
-	p.do(chromedp.KeyEvent("gn"))
-	p.shows("h1", "Notifications")
-	p.do(chromedp.KeyEvent("/"))
-	p.until(`document.activeElement.id === 'q'`)
-	p.do(chromedp.KeyEvent("c?")) // plain text there, not shortcuts
-	p.until(`document.activeElement.value.endsWith('c?') && !document.querySelector('dialog')`)
+	p.Do(chromedp.KeyEvent(kb.Enter))
+	p.Shows("#say", "Posted")
+	p.GoTo("/me")
+	p.Shows(".post .text", "without a mouse")
+	p.Do(chromedp.KeyEvent("j"))
+	p.Until(`document.activeElement.matches('.post')`)
+	p.Do(chromedp.KeyEvent("l"))
+	p.Until(`document.querySelector('.post .like').ariaPressed === 'true' && document.activeElement.matches('.post')`)
+	p.Do(chromedp.KeyEvent("o"))
+	p.Shows(".post.focus", "without a mouse") // not the profile of its author
+	p.Do(chromedp.KeyEvent("gn"))
+	p.Shows("h1", "Notifications")
+	p.Do(chromedp.KeyEvent("/"))
+	p.Until(`document.activeElement.id === 'q'`)
+	p.Do(chromedp.KeyEvent("c?")) // plain text there, not shortcuts
+	p.Until(`document.activeElement.value.endsWith('c?') && !document.querySelector('dialog')`)
 }
 
-func phone(t *testing.T, s *fixture) {
-	a := s.join(t, "walker")
-	a.post(strings.Repeat("a long post\n", 12))
-	a.post(strings.Repeat("another one\n", 12))
-	p := s.page(a, "/home")
-	p.do(chromedp.EmulateViewport(390, 844))
-	p.until(`document.querySelectorAll('.post').length === 2`)
-	p.run(`scrollTo(0, document.body.scrollHeight)`)
-	p.click(".post:last-child .menu > button")
-	p.until(`(box => box.height > 100 && box.top >= 0 && box.left >= 0 && box.right <= innerWidth && box.bottom <= document.querySelector('header').getBoundingClientRect().top)(document.querySelector('.menu > .popup').getBoundingClientRect())`)
+func phone(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "walker")
+	a.Post(strings.Repeat("a long post\n", 12))
+	a.Post(strings.Repeat("another one\n", 12))
+	p := s.Page(a, "/home")
+	p.Do(chromedp.EmulateViewport(390, 844))
+	p.Until(`document.querySelectorAll('.post').length === 2`)
+	p.Run(`scrollTo(0, document.body.scrollHeight)`)
+	p.Click(".post:last-child .menu > button")
+	p.Until(`(box => box.height > 100 && box.top >= 0 && box.left >= 0 && box.right <= innerWidth && box.bottom <= document.querySelector('header').getBoundingClientRect().top)(document.querySelector('.menu > .popup').getBoundingClientRect())`)
 	onScreen := `[...document.querySelectorAll('#nav a, main a, main button')].filter(n => { const box = n.getBoundingClientRect(); return box.width > 0 && box.top >= 0 && box.bottom <= innerHeight && box.left >= 0 && box.right <= innerWidth }).map(n => n.textContent || n.ariaLabel)`
-	p.until(`['Home', 'Search', 'Notifications', 'Menu'].every(name => ` + onScreen + `.some(text => text.startsWith(name)))`)
-	p.goTo("/menu")
-	p.until(`['Channels', 'Lists', 'Profile', 'Settings', 'About', 'Log out'].every(name => ` + onScreen + `.includes(name))`)
+	p.Until(`['Home', 'Search', 'Notifications', 'Menu'].every(name => ` + onScreen + `.some(text => text.startsWith(name)))`)
+	p.GoTo("/menu")
+	p.Until(`['Channels', 'Lists', 'Profile', 'Settings', 'About', 'Log out'].every(name => ` + onScreen + `.includes(name))`)
 
 	// The cluster stays hidden until a member opens it.
-	p.until(`!/Cluster|node-/.test(document.body.textContent)`)
-	p.goTo("/about")
-	p.click("#server summary")
-	p.click("#server-details")
-	p.shows("#nav", "Cluster")
-	p.shows("#node", "node-a")
+	p.Until(`!/Cluster|node-/.test(document.body.textContent)`)
+	p.GoTo("/about")
+	p.Click("#server summary")
+	p.Click("#server-details")
+	p.Shows("#nav", "Cluster")
+	p.Shows("#node", "node-a")
 }
 
-func outage(t *testing.T, s *fixture) {
-	a := s.join(t, "patient")
-	p := s.page(a, "/home")
-	p.shows("#live", "live")
-	p.run(`window.really = fetch; window.fetch = () => Promise.reject(new TypeError('Failed to fetch'))`)
-	p.refreshed(`!document.querySelector('#lost').hidden`)
-	a.post("made meanwhile")
-	s.join(t, "meanwhile").follow(a)
-	p.shows("#say", "MEANWHILE followed you")
-	p.run(`window.fetch = really`)
-	p.refreshed(`document.querySelector('#lost').hidden && document.querySelector('.post .text')?.textContent === 'made meanwhile'`)
-	p.refreshed(`document.querySelector('#nav .badge').textContent === '1'`)
+func outage(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "patient")
+	p := s.Page(a, "/home")
+	p.Shows("#live", "live")
+	p.Run(`window.really = fetch; window.fetch = () => Promise.reject(new TypeError('Failed to fetch'))`)
+	p.Refreshed(`!document.querySelector('#lost').hidden`)
+	a.Post("made meanwhile")
+	s.Join(t, "meanwhile").Follow(a)
+	p.Shows("#say", "MEANWHILE followed you")
+	p.Run(`window.fetch = really`)
+	p.Refreshed(`document.querySelector('#lost').hidden && document.querySelector('.post .text')?.textContent === 'made meanwhile'`)
+	p.Refreshed(`document.querySelector('#nav .badge').textContent === '1'`)
 }
 
-func toasts(t *testing.T, s *fixture) {
-	p := s.page(s.join(t, "toasted"), "/home")
-	p.post("first")
-	p.do(chromedp.EmulateViewport(360, 400))
-	p.click("#nav .new")
-	p.until(`!document.querySelector('#say').checkVisibility({ opacityProperty: true })`)
-	p.click("dialog button[aria-label=Poll]")
-	p.run(strings.Replace(drops, "#post-text", "#new-text", 1))
-	p.shows("#say.error", "notes.txt")
-	p.run(`document.querySelector('dialog .main').scrollIntoView()`)
-	p.until(`['#say', 'dialog .main'].map(n => document.querySelector(n)).every(n => {
+func toasts(t *testing.T, s *browsertest.Fixture) {
+	p := s.Page(s.Join(t, "toasted"), "/home")
+	p.Post("first")
+	p.Do(chromedp.EmulateViewport(360, 400))
+	p.Click("#nav .new")
+	p.Until(`!document.querySelector('#say').checkVisibility({ opacityProperty: true })`)
+	p.Click("dialog button[aria-label=Poll]")
+	p.Run(strings.Replace(browsertest.Drops, "#post-text", "#new-text", 1))
+	p.Shows("#say.error", "notes.txt")
+	p.Run(`document.querySelector('dialog .main').scrollIntoView()`)
+	p.Until(`['#say', 'dialog .main'].map(n => document.querySelector(n)).every(n => {
 		const box = n.getBoundingClientRect();
 		return [box.top + 2, box.bottom - 2].every(y => n.contains(document.elementFromPoint(box.left + box.width / 2, y)));
 	})`)
-	p.screenshot("toast", 360, 400)
-	p.click("dialog [aria-label=Close]")
-	p.shows(".app > #say", "notes.txt")
+	p.Screenshot("toast", 360, 400)
+	p.Click("dialog [aria-label=Close]")
+	p.Shows(".app > #say", "notes.txt")
 }
 
-func fragments(t *testing.T, s *fixture) {
-	a := s.join(t, "bookmarker")
-	id, list := a.post("linked #long ago"), a.call("POST", "/v1/lists", map[string]string{"title": "Old list"})["id"].(string)
-	p := s.page(a, "/#/home")
+func fragments(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "bookmarker")
+	id, list := a.Post("linked #long ago"), a.Call("POST", "/v1/lists", map[string]string{"title": "Old list"})["id"].(string)
+	p := s.Page(a, "/#/home")
 	for _, c := range []struct{ fragment, path, heading string }{
 		{"/post/" + id, "/@bookmarker/" + id, "Thread"},
 		{"/post/" + id + "/likes", "/post/" + id + "/likes", "Liked by"},
-		{"/user/" + a.id, "/@bookmarker", "BOOKMARKER"},
+		{"/user/" + a.ID, "/@bookmarker", "BOOKMARKER"},
 		{"/tag/long", "/tags/long", "#long"},
 		{"/user/@bookmarker/replies", "/@bookmarker/with_replies", "BOOKMARKER"},
 		{"/list/" + list, "/list/" + list, "Old list"},
@@ -200,35 +202,35 @@ func fragments(t *testing.T, s *fixture) {
 		{"//elsewhere.example/home", "/elsewhere.example/home", "Page not found"},
 		{"/", "/home", "Home"},
 	} {
-		p.run(fmt.Sprintf(`location.hash = %q`, c.fragment))
-		p.until(fmt.Sprintf(`location.pathname === %q && !location.hash`, c.path))
-		p.shows("main h1", c.heading)
+		p.Run(fmt.Sprintf(`location.hash = %q`, c.fragment))
+		p.Until(fmt.Sprintf(`location.pathname === %q && !location.hash`, c.path))
+		p.Shows("main h1", c.heading)
 	}
 
 	// What a member copies from the address bar is the public page, which has a preview, and it survives a reload.
-	p.click(".post .when")
-	p.until(fmt.Sprintf(`location.pathname === %q`, "/@bookmarker/"+id))
-	p.reload()
-	p.visible(".post.focus .acts [aria-label^=Reply]")
-	p.until(fmt.Sprintf(`location.pathname === %q && !location.hash`, "/@bookmarker/"+id))
-	visitor := open(s.browser, t, a.url+"/@bookmarker/"+id)
-	visitor.until(`document.querySelector('meta[property="og:description"]')?.content === 'linked #long ago'`)
+	p.Click(".post .when")
+	p.Until(fmt.Sprintf(`location.pathname === %q`, "/@bookmarker/"+id))
+	p.Reload()
+	p.Visible(".post.focus .acts [aria-label^=Reply]")
+	p.Until(fmt.Sprintf(`location.pathname === %q && !location.hash`, "/@bookmarker/"+id))
+	visitor := browsertest.Open(s.Browser, t, a.URL+"/@bookmarker/"+id)
+	visitor.Until(`document.querySelector('meta[property="og:description"]')?.content === 'linked #long ago'`)
 }
 
-func backClosesDialogs(t *testing.T, s *fixture) {
-	a := s.join(t, "viewer")
-	a.postPicture("look", nil)
-	p := s.page(a, "/public")
-	p.goTo("/home")
-	p.click(".post .picture")
-	p.visible(".lightbox")
-	p.run(`history.back()`)
-	p.until(`!document.querySelector('dialog') && location.pathname === '/home'`)
+func backClosesDialogs(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "viewer")
+	a.PostPicture("look", nil)
+	p := s.Page(a, "/public")
+	p.GoTo("/home")
+	p.Click(".post .picture")
+	p.Visible(".lightbox")
+	p.Run(`history.back()`)
+	p.Until(`!document.querySelector('dialog') && location.pathname === '/home'`)
 
 	// A dialog that is closed in another way leaves nothing in the history.
-	p.click(".post .picture")
-	p.click(".lightbox [aria-label=Close]")
-	p.until(`!document.querySelector('dialog') && !history.state.isOverlay`)
-	p.run(`history.back()`)
-	p.shows("h1", "Public")
+	p.Click(".post .picture")
+	p.Click(".lightbox [aria-label=Close]")
+	p.Until(`!document.querySelector('dialog') && !history.state.isOverlay`)
+	p.Run(`history.back()`)
+	p.Shows("h1", "Public")
 }

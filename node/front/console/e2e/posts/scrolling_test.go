@@ -1,4 +1,4 @@
-package console_test
+package posts_test
 
 import (
 	"encoding/json"
@@ -15,6 +15,8 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/cdproto/tracing"
 	"github.com/chromedp/chromedp"
+
+	"grapevine/testnet/browsertest"
 )
 
 // watchGaps adds up the milliseconds in which the window has shown a gap: posts that are not drawn or not loaded yet.
@@ -60,64 +62,54 @@ func (c *frameCounter) onEvent(event any) {
 // gesture, at the 3,000 pixels a second of a fast flick.
 func BenchmarkScrolling(b *testing.B) {
 	const posts = 2000
-	s := &fixture{chromium(b), newTestCluster(b, 1)}
-	a := s.join(b, "prolific")
+	s := &browsertest.Fixture{Browser: browsertest.Chromium(b), Cluster: browsertest.NewCluster(b, 1)}
+	a := s.Join(b, "prolific")
 	for i := range posts {
 		text := fmt.Sprintf("%d #scrolling %s", i, strings.Repeat("A sentence of ordinary length. ", 1+i%6))
 		if i%5 == 0 {
-			a.postPicture(text, nil)
+			a.PostPicture(text, nil)
 		} else {
-			a.post(text)
+			a.Post(text)
 		}
 	}
 	for b.Loop() {
 		frames := &frameCounter{count: map[string]float64{}, complete: make(chan struct{}, 1)}
-		p := s.page(a, "/public")
-		if err := chromedp.Listen(p.ctx, frames.onEvent); err != nil {
+		p := s.Page(a, "/public")
+		if err := chromedp.Listen(p.Ctx, frames.onEvent); err != nil {
 			b.Fatal(err)
 		}
-		p.do(chromedp.EmulateViewport(390, 844))
-		p.visible(".post")
-		command(p, emulation.SetCPUThrottlingRate, emulation.SetCPUThrottlingRateParams{Rate: 4})
-		p.run(watchGaps)
+		p.Do(chromedp.EmulateViewport(390, 844))
+		p.Visible(".post")
+		browsertest.Command(p, emulation.SetCPUThrottlingRate, emulation.SetCPUThrottlingRateParams{Rate: 4})
+		p.Run(watchGaps)
 		var scrolled time.Duration
 		for _, read := range []int{posts / 4, posts} {
-			for flicks := 0; p.number(lastDrawn) > float64(posts-read); flicks++ {
+			for flicks := 0; number(p, lastDrawn) > float64(posts-read); flicks++ {
 				if flicks == 100 {
-					b.Fatalf("the list ends before post %d: %s", read, p.text())
+					b.Fatalf("the list ends before post %d: %s", read, p.Text())
 				}
-				command(p, tracing.Start, tracing.StartParams{TraceConfig: &tracing.TraceConfig{IncludedCategories: []string{"disabled-by-default-devtools.timeline.frame"}, ExcludedCategories: []string{"*"}}})
+				browsertest.Command(p, tracing.Start, tracing.StartParams{TraceConfig: &tracing.TraceConfig{IncludedCategories: []string{"disabled-by-default-devtools.timeline.frame"}, ExcludedCategories: []string{"*"}}})
 				begun := time.Now()
-				command(p, input.SynthesizeScrollGesture, input.SynthesizeScrollGestureParams{X: 200, Y: 400, YDistance: -15_000, Speed: 3000, GestureSourceType: input.GestureSourceTypeMouse})
+				browsertest.Command(p, input.SynthesizeScrollGesture, input.SynthesizeScrollGestureParams{X: 200, Y: 400, YDistance: -15_000, Speed: 3000, GestureSourceType: input.GestureSourceTypeMouse})
 				scrolled += time.Since(begun)
-				command(p, tracing.End, cdp.Empty{})
+				browsertest.Command(p, tracing.End, cdp.Empty{})
 				<-frames.complete
 			}
-			command(p, heapprofiler.CollectGarbage, cdp.Empty{})
-			heap := command(p, runtime.GetHeapUsage, cdp.Empty{})
+			browsertest.Command(p, heapprofiler.CollectGarbage, cdp.Empty{})
+			heap := browsertest.Command(p, runtime.GetHeapUsage, cdp.Empty{})
 			b.ReportMetric((heap.UsedSize+heap.EmbedderHeapUsedSize)/1e6, fmt.Sprintf("MB-after-%d", read))
 		}
 		b.ReportMetric(frames.count["DrawFrame"]/scrolled.Seconds(), "frames/s")
-		b.ReportMetric(100*p.number("gaps")/float64(scrolled.Milliseconds()), "%-with-gaps")
+		b.ReportMetric(100*number(p, "gaps")/float64(scrolled.Milliseconds()), "%-with-gaps")
 	}
 }
 
 // number evaluates an expression.
-func (p *tab) number(expression string) float64 {
-	p.t.Helper()
-	n, err := chromedp.Run(p.ctx, chromedp.Evaluate[float64](expression))
+func number(p *browsertest.Tab, expression string) float64 {
+	p.T.Helper()
+	n, err := chromedp.Run(p.Ctx, chromedp.Evaluate[float64](expression))
 	if err != nil {
-		p.t.Fatal(err)
+		p.T.Fatal(err)
 	}
 	return n
-}
-
-// command sends a command of the DevTools protocol to a tab.
-func command[P, R any](p *tab, name cdp.Command[P, R], parameters P) R {
-	p.t.Helper()
-	result, err := chromedp.Call(p.ctx, name, parameters)
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	return result
 }

@@ -1,4 +1,4 @@
-package console_test
+package browsertest
 
 import (
 	"fmt"
@@ -45,27 +45,27 @@ const clipped = `(() => {
   return bad.join('; ');
 })()`
 
-// checkNothingClipped fails the test if a label is cut off on a phone or on a desktop.
-func (p *tab) checkNothingClipped(what string) {
-	p.t.Helper()
+// CheckNothingClipped fails the test if a label is cut off on a phone or on a desktop.
+func (p *Tab) CheckNothingClipped(what string) {
+	p.T.Helper()
 	for _, width := range []int64{320, 390, 1280} {
-		p.do(chromedp.EmulateViewport(width, 800))
-		if bad, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](clipped)); err != nil || bad != "" {
-			p.t.Errorf("%s, %d wide: cut off: %s %v", what, width, bad, err)
+		p.Do(chromedp.EmulateViewport(width, 800))
+		if bad, err := chromedp.Run(p.Ctx, chromedp.Evaluate[string](clipped)); err != nil || bad != "" {
+			p.T.Errorf("%s, %d wide: cut off: %s %v", what, width, bad, err)
 		}
 	}
 }
 
-// checkLayout checks what the page shows now for labels that are cut off, and with axe in both themes.
+// CheckLayout checks what the page shows now for labels that are cut off, and with axe in both themes.
 // It leaves the window as wide as a desktop.
-func (p *tab) checkLayout(name string) {
-	p.t.Helper()
-	p.checkNothingClipped(name)
+func (p *Tab) CheckLayout(name string) {
+	p.T.Helper()
+	p.CheckNothingClipped(name)
 	for theme, width := range map[string]int64{"light": 1280, "dark": 360} {
-		p.run(fmt.Sprintf(`document.documentElement.dataset.theme = %q`, theme))
-		p.do(chromedp.EmulateViewport(width, 800))
-		p.checkAccessible(name + ", " + theme)
-		p.screenshot(name+"-"+theme, width, 800)
+		p.Run(fmt.Sprintf(`document.documentElement.dataset.theme = %q`, theme))
+		p.Do(chromedp.EmulateViewport(width, 800))
+		p.CheckAccessible(name + ", " + theme)
+		p.Screenshot(name+"-"+theme, width, 800)
 	}
-	p.do(chromedp.EmulateViewport(1280, 800))
+	p.Do(chromedp.EmulateViewport(1280, 800))
 }

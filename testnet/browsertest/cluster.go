@@ -1,0 +1,115 @@
+package browsertest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"grapevine/node"
+	"grapevine/node/config"
+	"grapevine/p2p"
+	"grapevine/p2p/simnet"
+	"grapevine/services/accounts/users"
+	"grapevine/services/platform/delivery"
+	"grapevine/store/memdb"
+	"grapevine/testnet/fediverse"
+)
+
+// Cluster is a cluster of complete nodes on a simulated network, served over HTTP on the
+// loopback address.
+type Cluster struct {
+	T             testing.TB
+	Net           *simnet.Network
+	Nodes         []*node.Node
+	URLs          []string
+	ids           []p2p.NodeID
+	up            []bool
+	HistoryDir    string // directory with one history file for each node
+	stopRecording []func()
+	PublicURL     string
+	Servers       fediverse.Network // other ActivityPub servers
+	Poster        delivery.Poster   // takes webhooks and push messages; nil sends them
+}
+
+// NewCluster starts n nodes. Prepare runs first, and can write their history files.
+func NewCluster(t testing.TB, n int, prepare ...func(*Cluster)) *Cluster {
+	t.Helper()
+	v := &Cluster{T: t, Net: simnet.New(simnet.Options{Seed: 1, MaxDelay: time.Millisecond}), HistoryDir: t.TempDir()}
+	for _, f := range prepare {
+		f(v)
+	}
+	t.Cleanup(v.close)
+	for i := range n {
+		v.start(p2p.NodeID(fmt.Sprintf("node-%c", 'a'+i)))
+	}
+	for _, n := range v.Nodes {
+		for begun := time.Now(); !n.Active(); time.Sleep(10 * time.Millisecond) {
+			if time.Since(begun) > WaitTimeout {
+				t.Fatal("a node never became active")
+			}
+		}
+	}
+	return v
+}
+
+func (v *Cluster) start(id p2p.NodeID) {
+	v.T.Helper()
+	cfg := config.Default("unused")
+	cfg.PartitionBits, cfg.PublicURL = 3, v.PublicURL
+	if len(v.Nodes) > 0 {
+		cfg.Join = []string{"node-a:7402"}
+	}
+	net := v.Net.Join(id, p2p.Addrs{HTTP: string(id) + ":7400"})
+	n, err := node.Assemble(cfg, node.Deps{
+		Engine: memdb.New(), Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
+		History: filepath.Join(v.HistoryDir, string(id)), Web: fakeWeb{}, Servers: &v.Servers, Webhooks: v.Poster,
+		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
+	}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		v.T.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(v.T.Context())
+	var recording sync.WaitGroup
+	recording.Go(func() { n.Record(ctx) })
+	v.stopRecording = append(v.stopRecording, func() { cancel(); recording.Wait() })
+	server := httptest.NewServer(n.Handler())
+	v.T.Cleanup(server.CloseClientConnections)
+	v.Nodes, v.ids, v.up = append(v.Nodes, n), append(v.ids, id), append(v.up, true)
+	v.URLs = append(v.URLs, server.URL)
+}
+
+// Crash stops a node as a power failure would.
+func (v *Cluster) Crash(i int) {
+	v.Net.Crash(v.ids[i])
+	v.up[i] = false
+	v.stopRecording[i]()
+	_ = v.Nodes[i].Close() // its network is gone already
+}
+
+func (v *Cluster) close() {
+	for i, n := range v.Nodes {
+		if v.up[i] {
+			v.stopRecording[i]()
+			_ = n.Close()
+		}
+	}
+	v.Net.Close()
+}
+
+// fakeWeb stands in for the web in tests. It has one page.
+type fakeWeb struct{}
+
+func (fakeWeb) Get(_ context.Context, url string) (string, io.ReadCloser, error) {
+	if url != "https://example.org/grapes" {
+		return "", nil, errors.New("there is no such page")
+	}
+	return "text/html", io.NopCloser(strings.NewReader(`<title>All about &lt;b&gt;grapes</title><meta name=description content="When they are ripe">`)), nil
+}
