@@ -273,7 +273,7 @@ func measureFault(tb testing.TB, s nodeFault, byHealth bool, during time.Duratio
 }
 
 func TestSlowNodeDoesNotSlowOthers(t *testing.T) {
-	testenv.SkipIfRace(t)
+	testenv.TakesLong(t)
 	for _, s := range nodeFaults {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()

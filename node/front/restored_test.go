@@ -22,7 +22,7 @@ import (
 // is sent twice.
 func TestRestoredClusterRepliesLikeOriginal(t *testing.T) {
 	t.Parallel()
-	testenv.SkipIfRace(t)
+	testenv.TakesLong(t)
 	for seed := range testenv.Seeds(uint64(3)) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()

@@ -29,7 +29,7 @@ var instant = simnet.Options{}
 // make no difference either.
 func TestNobodyLearnsWhatTheyMayNotSee(t *testing.T) {
 	t.Parallel()
-	testenv.SkipIfRace(t)
+	testenv.TakesLong(t)
 	whole := map[string]*viewing{}
 	simcluster.Scattered.Simulate(t, instant, func(s *simcluster.Simulation) {
 		w := newWorld(s, "")

@@ -15,7 +15,7 @@ import (
 // authors, so that both sides have leaders of their partitions.
 func TestPostReachesFollowerAddedAcrossSplit(t *testing.T) {
 	t.Parallel()
-	testenv.SkipIfRace(t)
+	testenv.TakesLong(t)
 	for _, lasted := range []time.Duration{5 * time.Second, 3 * time.Hour} {
 		t.Run(fmt.Sprint("for ", lasted), func(t *testing.T) {
 			simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"runtime"
 	"runtime/debug"
-	"slices"
 	"strconv"
 	"testing"
 )
@@ -38,12 +37,12 @@ func RaiseParallelism() {
 	_ = flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))) // the command line is parsed later, and overrides it
 }
 
-// SkipIfRace skips a test that makes thousands of sequential requests, which the race detector slows
-// down tenfold.
-func SkipIfRace(t *testing.T) {
+// TakesLong skips a test under -short, and so also in the runs of the race detector, which slows
+// thousands of sequential requests down tenfold.
+func TakesLong(t *testing.T) {
 	t.Helper()
-	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		t.Skip("it runs without the race detector")
+	if testing.Short() {
+		t.Skip("takes long")
 	}
 }
 
