@@ -26,6 +26,8 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/services/accounts/users"
 	"grapevine/store/memdb"
+	"grapevine/testnet/browsertest"
+	"grapevine/testnet/testenv"
 )
 
 // otherBuild serves the app with other names for its scripts, and another style sheet. It answers 404
@@ -74,7 +76,7 @@ func otherBuild(t *testing.T) http.Handler {
 // mix is five nodes behind a round-robin proxy. Some stand for the previous release: they are Older,
 // and answer clients and peers with otherBuild.
 type mix struct {
-	fixture
+	browsertest.Fixture
 	ids   []p2p.NodeID
 	other http.Handler
 	old   atomic.Int32 // how many, from the first
@@ -120,7 +122,7 @@ func (t mixedTransport) Handle(protocol string, h p2p.Handler) {
 }
 
 func newMix(t *testing.T, old int32) *mix {
-	m := &mix{fixture: fixture{browser: chromium(t)}, ids: []p2p.NodeID{"a", "b", "c", "d", "e"}, other: otherBuild(t)}
+	m := &mix{Fixture: browsertest.Fixture{Browser: browsertest.Chromium(t)}, ids: []p2p.NodeID{"a", "b", "c", "d", "e"}, other: otherBuild(t)}
 	m.old.Store(old)
 	net := simnet.New(simnet.Options{Seed: 1, MaxDelay: time.Millisecond})
 	t.Cleanup(func() { net.Close() })
@@ -140,10 +142,8 @@ func newMix(t *testing.T, old int32) *mix {
 		t.Cleanup(func() { n.Close() })
 		nodes = append(nodes, n)
 	}
-	for begun := time.Now(); slices.ContainsFunc(nodes, func(n *node.Node) bool { return !n.Active() }); time.Sleep(10 * time.Millisecond) {
-		if time.Since(begun) > waitTimeout {
-			t.Fatal("a node never became active")
-		}
+	for _, n := range nodes {
+		testenv.Await(t, "a node is active", n.Active)
 	}
 
 	var turns, pages atomic.Int32
@@ -158,29 +158,29 @@ func newMix(t *testing.T, old int32) *mix {
 		}
 	}))
 	t.Cleanup(func() { front.CloseClientConnections(); front.Close() })
-	m.v = &testCluster{urls: []string{front.URL}}
+	m.Cluster = &browsertest.Cluster{URLs: []string{front.URL}}
 	return m
 }
 
 // runsOther waits until the script and the style sheet are both of the other build or, if is is false, both of this one.
-func (p *tab) runsOther(is bool) {
-	p.t.Helper()
-	p.until(fmt.Sprintf(`[document.scripts[0].src, getComputedStyle(document.body).getPropertyValue('--build')].every(s => s.includes('other') === %t)`, is))
+func runsOther(p *browsertest.Tab, is bool) {
+	p.T.Helper()
+	p.Until(fmt.Sprintf(`[document.scripts[0].src, getComputedStyle(document.body).getPropertyValue('--build')].every(s => s.includes('other') === %t)`, is))
 }
 
 // withoutWorker opens Home as on plain HTTP, where a tab has only the scripts that it has used.
-func (m *mix) withoutWorker(a *account) *tab {
-	x, proxied := newProxy(a.t, a.url), *a
-	x.inject(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+func (m *mix) withoutWorker(a *browsertest.Account) *browsertest.Tab {
+	x, proxied := browsertest.NewProxy(a.T, a.URL), *a
+	x.Inject(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		if r.URL.Path == console.WorkerPath {
 			node = http.NotFoundHandler()
 		}
 		node.ServeHTTP(w, r)
 	})
-	proxied.url = x.URL
-	p := m.page(&proxied, "/home")
-	p.shows("#live", "live")
-	p.run(`window.isSamePage = true`)
+	proxied.URL = x.URL
+	p := m.Page(&proxied, "/home")
+	p.Shows("#live", "live")
+	p.Run(`window.isSamePage = true`)
 	return p
 }
 
@@ -190,41 +190,41 @@ func TestAppSurvivesAMixOfBuilds(t *testing.T) {
 	for _, old := range []int32{4, 1} {
 		m.old.Store(old)
 		t.Run(fmt.Sprintf("first visits work with %d of 5 nodes old", old), func(t *testing.T) {
-			var p *tab
+			var p *browsertest.Tab
 			for range m.ids {
-				p = open(m.browser, t, m.v.urls[0]+"/healthz")
-				p.run(`localStorage.setItem('language', 'de')`)
-				p.do(chromedp.Navigate(m.v.urls[0] + "/login?first"))
-				p.visible("#login")
-				p.until(`document.documentElement.lang === 'de'`)
-				p.runsOther(true)
-				p.checkNoErrors()
+				p = browsertest.Open(m.Browser, t, m.Cluster.URLs[0]+"/healthz")
+				p.Run(`localStorage.setItem('language', 'de')`)
+				p.Do(chromedp.Navigate(m.Cluster.URLs[0] + "/login?first"))
+				p.Visible("#login")
+				p.Until(`document.documentElement.lang === 'de'`)
+				runsOther(p, true)
+				p.CheckNoErrors()
 			}
-			p.awaitWorker()
+			p.AwaitWorker()
 		})
 	}
 	t.Run("an open tab gets its scripts after the upgrade", func(t *testing.T) {
-		p := m.withoutWorker(m.join(t, "stayer"))
+		p := m.withoutWorker(m.Join(t, "stayer"))
 		m.old.Store(0)
-		p.goTo("/settings/notifications")
-		p.visible("#push")
-		p.until(`window.isSamePage`)
-		p.reload()
-		p.runsOther(false)
+		p.GoTo("/settings/notifications")
+		p.Visible("#push")
+		p.Until(`window.isSamePage`)
+		p.Reload()
+		runsOther(p, false)
 	})
 	t.Run("after a rollback, an open tab reloads for a view but not for a dialog", func(t *testing.T) {
 		m.old.Store(0)
-		p := m.withoutWorker(m.join(t, "returner"))
-		p.runsOther(false)
+		p := m.withoutWorker(m.Join(t, "returner"))
+		runsOther(p, false)
 		m.old.Store(5)
-		p.fill("#post-text", "half a thought")
-		p.click(".toolbar [aria-haspopup=dialog]")
-		p.shows("#say", "Reload the page")
-		p.until(`window.isSamePage`)
-		p.click(`nav a[href="/notifications"]`)
-		p.shows("h1", "Notifications")
-		p.runsOther(true)
-		p.goTo("/home")
-		p.has("#post-text", "half a thought")
+		p.Fill("#post-text", "half a thought")
+		p.Click(".toolbar [aria-haspopup=dialog]")
+		p.Shows("#say", "Reload the page")
+		p.Until(`window.isSamePage`)
+		p.Click(`nav a[href="/notifications"]`)
+		p.Shows("h1", "Notifications")
+		runsOther(p, true)
+		p.GoTo("/home")
+		p.Has("#post-text", "half a thought")
 	})
 }

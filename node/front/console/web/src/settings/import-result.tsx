@@ -15,6 +15,7 @@ function summary(made: Imported) {
   const parts = [
     made.profile && t('your profile'),
     made.posts && plural(made.posts, '{count} post', '{count} posts'),
+    made.scheduled_posts && plural(made.scheduled_posts, '{count} scheduled post', '{count} scheduled posts'),
     made.following && plural(made.following, '{count} follow', '{count} follows'),
     made.list_members && plural(made.list_members, '{count} list member', '{count} list members'),
     made.blocks && plural(made.blocks, '{count} block', '{count} blocks'),
@@ -29,6 +30,8 @@ function summary(made: Imported) {
 const skippedNames = (): Record<string, string> => ({
   profile: t('Profile'),
   post: t('Posts'),
+  'scheduled-post': t('Scheduled posts'),
+  email: t('Email address'),
   reply: t('Replies'),
   repost: t('Reposts'),
   quote: t('Quotes'),
@@ -98,6 +101,7 @@ export const ImportResult = ({ job, result }: { job: string; result: Imported })
   <>
     <p class="ok">{summary(result)}</p>
     {!result.complete && <p>{t('The file is incomplete.')}</p>}
+    {result.omitted && <p>{fill(t('Not part of an export: {things}'), { things: <bdi lang="en">{result.omitted.join(', ')}</bdi> })}</p>}
     {result.failed_rows ? (
       <FailedRows job={job} count={result.failed_rows} rows={result.failed} />
     ) : (
