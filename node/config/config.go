@@ -46,7 +46,7 @@ type Config struct {
 	FileCache int `name:"file-cache" default:"1024" placeholder:"MIB" help:"Disk space for caching files that are stored on other nodes, in MiB. 0 disables the cache."`
 
 	SignUpsPerMinute int `name:"signups-per-minute" default:"0" placeholder:"N" help:"Maximum number of new accounts per minute from one client address; 0 means no limit. Set it if the API is public."`
-	PostsPerMinute   int `name:"posts-per-minute" default:"6000" placeholder:"N" help:"Maximum number of posts, reposts and messages per minute by one account on this node; 0 means no limit. Imports are not counted."`
+	PostsPerMinute   int `name:"posts-per-minute" default:"6000" placeholder:"N" help:"Maximum number of posts, reposts and messages per minute by one account on this node; 0 means no limit. Imported posts are not counted; imported scheduled posts have a limit of the same size."`
 
 	MaxUploadMB   int `name:"max-upload-mb" default:"100" placeholder:"N" help:"Maximum size of a video or audio upload, in MiB. Images are also limited to 40 MiB."`
 	RemoteMediaMB int `name:"remote-media-mb" default:"1024" placeholder:"N" help:"Disk space for this node's share of the cache of other servers' media, in MiB."`

@@ -157,7 +157,7 @@ var rules = map[string]rule{
 	"cancel-leave": {}, "confirm-cluster": {}, "renew-certificate": {},
 
 	"get-status": {aggregates: true}, "get-links": {}, "get-overview": {}, "get-history": {}, "list-events": {}, "get-insights": {}, "export-partition": {}, "repair": {}, "backup": {}, "restore": {body: "x"}, "leave": {}, "forget": {},
-	"revoke-node": {}, "get-secret": {}, "rotate-secret": {}, "take-over": {body: "x"},
+	"revoke-node": {}, "get-secret": {}, "rotate-secret": {}, "finalize-upgrade": {}, "take-over": {body: "x"},
 }
 
 // request is a path with its query, and a body.

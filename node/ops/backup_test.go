@@ -101,7 +101,9 @@ func populate(t *testing.T, s realnode.Cluster) (people []person, deleted []stri
 		must(err)
 		people = append(people, person{name, account.Session.Token})
 	}
-	as := func(i int) *client.Client { return operatorAt(t, s, i%len(s.Nodes)).With(client.WithToken(people[i].token)) }
+	as := func(i int) *client.Client {
+		return operatorAt(t, s, i%len(s.Nodes)).With(client.WithToken(people[i].token))
+	}
 	for i := range people {
 		for j := range people {
 			if i != j {

@@ -12,7 +12,7 @@
 #http: "127.0.0.1:7400"
 
 # Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then
-# served only there: /v1/cluster, /metrics, /debug and the console's cluster page. Set it if
+# served only there: /v1/cluster, /metrics, /debug and the web app's cluster page. Set it if
 # --http is publicly reachable. By default --http serves everything.
 #admin: "HOST:PORT"
 
@@ -88,7 +88,8 @@
 #signups-per-minute: 0
 
 # Maximum number of posts, reposts and messages per minute by one account on this node; 0
-# means no limit. Imports are not counted.
+# means no limit. Imported posts are not counted; imported scheduled posts have a limit of the
+# same size.
 #posts-per-minute: 6000
 
 # Maximum size of a video or audio upload, in MiB. Images are also limited to 40 MiB.
@@ -120,8 +121,8 @@
 # Sender of email, such as 'Our Town <hello@example.org>'.
 #mail-from: "ADDRESS"
 
-# Directory with custom email templates: confirm.txt, reset.txt or moderated.txt. Each is a Go
-# template whose first line is the subject.
+# Directory with custom email templates: confirm.txt, reset.txt, moderated.txt or
+# security.txt. Each is a Go template whose first line is the subject.
 #mail-templates: "DIR"
 
 # Public URL of the cluster, such as https://social.example.org, used for links in email and

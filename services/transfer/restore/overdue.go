@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/services/integrations/jobs"
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
