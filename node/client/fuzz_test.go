@@ -2,6 +2,7 @@ package client
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 )
 
@@ -11,6 +12,7 @@ func FuzzParseProblem(f *testing.F) {
 	f.Add([]byte("<html>\nBad Gateway"), "soon", 502)
 	f.Add([]byte("{}"), "-1", 503)
 	f.Add([]byte("{}"), "99999999999", 503)
+	f.Add([]byte(`{"title":"`+strings.Repeat("\x8e", 200)+`"}`), "0", 422)
 	f.Fuzz(func(t *testing.T, body []byte, retryAfter string, status int) {
 		reply := &http.Response{StatusCode: status, Header: http.Header{"Retry-After": {retryAfter}}}
 		p := parseProblem(reply, body)

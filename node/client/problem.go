@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -19,6 +20,7 @@ func StatusOf(err error) int {
 // parseProblem converts any error reply to a Problem, including one from a proxy.
 func parseProblem(resp *http.Response, body []byte) *Problem {
 	p := &Problem{}
+	body = bytes.ToValidUTF8(body, []byte("?")) // the decoder would make three bytes of each invalid one
 	if json.Unmarshal(body, p) != nil || p.Title == "" {
 		p = &Problem{Title: http.StatusText(resp.StatusCode), Detail: firstLine(body)}
 	}
