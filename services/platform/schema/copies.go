@@ -15,8 +15,11 @@ var imported = Export{Exported: true, Imported: true}
 func notImported(why string) Export { return Export{Exported: true, WhyNot: why} }
 func notExported(why string) Export { return Export{WhyNot: why} }
 
-// IsReported reports whether an export names the rows as omitted, if the account has any. It never reveals what moderators keep.
-func (e Export) IsReported() bool { return !e.Exported && isLoss(e.WhyNot) && e.WhyNot != ofModerators }
+// IsReported reports whether an export names the rows as omitted, if the account has any. It never reveals what
+// moderators keep, or what other accounts have done or sent.
+func (e Export) IsReported() bool {
+	return !e.Exported && isLoss(e.WhyNot) && !slices.Contains([]string{ofModerators, ofOthers, readMarker}, e.WhyNot)
+}
 
 // Restore says how the rows come back when one account is restored from a backup. Fan-out derives most
 // rows that are not a source again.

@@ -152,7 +152,7 @@ func TestExportIsCompleteAndEndsWithLineCount(t *testing.T) {
 	if fmt.Sprint(count) != fmt.Sprint(want) {
 		t.Errorf("lines %v, want %v", count, want)
 	}
-	if last := lines[len(lines)-1]; last != fmt.Sprintf(`{"type":"end","lines":%d,"omitted":["log-ins"]}`, len(lines)-1) {
+	if last := lines[len(lines)-1]; last != fmt.Sprintf(`{"type":"end","lines":%d,"omitted":["log-ins","any notifications and read markers","any relations to suspended accounts"]}`, len(lines)-1) {
 		t.Errorf("the last line is %s", last)
 	}
 }

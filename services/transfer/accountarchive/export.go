@@ -53,7 +53,7 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 	}
 	for _, export := range []func(context.Context, *writer, social.Identity) error{
 		s.exportEmail, s.exportPosts, s.exportScheduled, s.exportMarks, s.exportVotes, s.exportPreferences, s.exportFeaturedTags,
-		s.exportRelations, s.exportDomains, s.exportLists, s.exportFilters, s.exportNotifications, s.findOmitted, s.findSuspended,
+		s.exportRelations, s.exportDomains, s.exportLists, s.exportFilters, s.exportNotifications, s.findOmitted,
 	} {
 		if err := export(ctx, out, who); err != nil {
 			return err

@@ -8,7 +8,6 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 // An import sees only the file. So the export names what it leaves out in its last line, and the import repeats that.
@@ -33,42 +32,9 @@ func (s *Service) findOmitted(ctx context.Context, out *writer, who social.Ident
 			out.omitted = append(out.omitted, kind.Name)
 		}
 	}
+	// These are named for every account, because whether it has any would reveal what is hidden from it.
+	out.omitted = append(out.omitted, "any notifications and read markers", "any relations to suspended accounts")
 	return nil
-}
-
-// findSuspended records whether the account has a relation to one that is hidden, and that no line can name.
-func (s *Service) findSuspended(ctx context.Context, out *writer, who social.Identity) error {
-	for _, f := range schema.Under(schema.FamilyUser) {
-		for after, more := "", schema.KindOf(f).Export.Imported && f != schema.FamilyJob; more; { // jobs are large
-			rows, err := s.Rows.Scan(ctx, schema.Of(f, who.User, after, false, batch))
-			if err != nil {
-				return fmt.Errorf("read the %s of %s: %w", schema.KindOf(f).Name, who.User, err)
-			}
-			ids := otherAccounts(rows)
-			if len(ids) == 0 {
-				break
-			}
-			shown, err := s.Users.GetMany(ctx, ids)
-			if len(shown) < len(ids) {
-				out.omitted = append(out.omitted, "relations to suspended accounts")
-				return err
-			}
-			after, more = schema.Other(rows[len(rows)-1].Key), len(rows) == batch
-		}
-	}
-	return nil
-}
-
-// otherAccounts returns the accounts that some rows name, apart from their owner.
-func otherAccounts(rows []store.Entry) (ids []string) {
-	for _, e := range rows {
-		for _, k := range schema.References(e.Key)[1:] {
-			if k.Family == schema.FamilyUser {
-				ids = append(ids, k.Sort)
-			}
-		}
-	}
-	return ids
 }
 
 // maxOmitted limits the names that a file can put into the result.

@@ -22,8 +22,8 @@ func TestAnImportSaysWhatItDidNotBring(t *testing.T) {
 	file := w.export(ann)
 
 	done := w.importFile(mia, file)
-	if got := strings.Join(done.Omitted, ", "); got != "mentions in posts, second factor, log-ins, relations to suspended accounts" || !done.Complete ||
-		skipped(done, "recipients", social.SkipNotImportable) != 1 || !strings.Contains(fmt.Sprint(done.Skipped), "ann@example.org") {
+	if got := strings.Join(done.Omitted, ", "); got != "mentions in posts, second factor, log-ins, any notifications and read markers, any relations to suspended accounts" ||
+		!done.Complete || skipped(done, "recipients", social.SkipNotImportable) != 1 || !strings.Contains(fmt.Sprint(done.Skipped), "ann@example.org") {
 		t.Errorf("the import reports %+v", done)
 	}
 	if now, err := w.users.Security(t.Context(), mia, mia.User); err != nil || now != (social.Security{}) {
