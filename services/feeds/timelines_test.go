@@ -133,7 +133,7 @@ func TestHomesAndStreamsGetThePostsFromTheOtherSideOfASplit(t *testing.T) {
 	}
 }
 
-func TestStoredHomesAreRemovedOnceAllNodesAreKnownToBeUpgraded(t *testing.T) {
+func TestStoredHomesAreRemoved(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
 		ada := s.SignUp(0, "ada")
@@ -147,10 +147,7 @@ func TestStoredHomesAreRemovedOnceAllNodesAreKnownToBeUpgraded(t *testing.T) {
 		if _, err := s.Nodes[0].Store().Write(s.T.Context(), w); err != nil {
 			s.T.Fatal(err)
 		}
-		s.Net.Partition([]p2p.NodeID{s.Nodes[4].Name}, []p2p.NodeID{s.Nodes[0].Name, s.Nodes[1].Name, s.Nodes[2].Name, s.Nodes[3].Name})
-		time.Sleep(3 * time.Minute)
 		holds(s, 0, ada, schema.FamilyMerged, 1)
-		s.Net.Heal()
 		time.Sleep(2 * time.Minute)
 		holds(s, 0, ada, schema.FamilyHome, 0)
 		holds(s, 0, ada, schema.FamilyMerged, 0)

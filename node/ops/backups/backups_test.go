@@ -192,7 +192,6 @@ func TestFailuresAreRetriedWithBackOffAndReportedUntilSuccess(t *testing.T) {
 	})
 }
 
-// Nodes of the previous release ask like this.
 func TestAWorkerAnswersTheReleasedProtocolForItsOwnCluster(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.start("a", nil)

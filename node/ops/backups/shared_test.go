@@ -209,7 +209,7 @@ func TestBackupsOfEarlierReleasesAreKeptUntilEnoughAreNewer(t *testing.T) {
 	})
 }
 
-// The previous release removes only the file.
+// An operator, or an earlier release, removes only the file.
 func TestTheBlocksOfABackupGoAfterItsFile(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.files.set("a")

@@ -118,7 +118,7 @@ func TestRetryAfterHoldsBackAllJobsOfTheDestinationWithoutUsingAttempts(t *testi
 	})
 }
 
-// The previous release sends these jobs with Serve, and the two alternate during an upgrade.
+// Earlier releases sent these jobs with Serve.
 func TestJobsThatServeLeftWaitingLeasedOrDeadAreDelivered(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *fixture) {
 		o := &outbox{fixture: w, sent: map[string]int{}, answer: func(ctx context.Context, to string, attempt int) error {

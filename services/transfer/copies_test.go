@@ -1,4 +1,4 @@
-package node_test
+package transfer_test
 
 import (
 	"bytes"
@@ -23,6 +23,7 @@ import (
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 // notCarried lists, for each copy of the data, the account and post fields that it omits, and why.
@@ -117,18 +118,18 @@ func extractField(t *testing.T, object []byte, field string) (values []any, rest
 // not.
 func TestEveryCopyCarriesEveryField(t *testing.T) {
 	t.Parallel()
-	withNeighbour(t, func(s *simulation, far *fediverse.Server) {
-		live := s.follower()
+	withNeighbour(t, func(s *simcluster.Simulation, far *fediverse.Server) {
+		live := s.Consumer()
 		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "eve")
-		remote := s.fillEveryOrigin(ada, far)
-		s.fillEveryField(ada, bob, func() { live.read(3, 0) })
+		remote := fillEveryOrigin(s, ada, far)
+		fillEveryField(s, ada, bob, func() { live.Read(3, 0) })
 		s.Expect(http.StatusOK, 0, ada, "PUT", "/v1/users/me/aliases", social.Aliases{Aliases: []string{"@bob@tea.example"}}, nil)
 		s.Expect(http.StatusOK, 0, bob, "PUT", "/v1/users/me/aliases", social.Aliases{Aliases: []string{"@ada@tea.example"}}, nil)
 		s.Expect(http.StatusOK, 0, ada, "POST", "/v1/users/me/move", social.Move{To: "@bob@tea.example", Password: "a long password"}, nil)
 		s.Converge()
-		live.read(4, 0)
-		late := s.follower()
-		late.read(2, 0)
+		live.Read(4, 0)
+		late := s.Consumer()
+		late.Read(2, 0)
 
 		archive := s.Send(1, ada, "GET", "/v1/users/me/export", "").Body.String()
 		var done social.Imported
@@ -146,7 +147,7 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 			}
 		}
 
-		shown := func(who *account) []json.RawMessage {
+		shown := func(who *simcluster.Account) []json.RawMessage {
 			var user json.RawMessage
 			var posts struct{ Items []json.RawMessage }
 			s.Expect(http.StatusOK, 0, who, "GET", "/v1/users/me", nil, &user)
@@ -177,7 +178,7 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 					ids, _ := extractField(t, original, kind+".id")
 					id := fmt.Sprint(ids[0])
 					for to, object := range map[string][]byte{
-						"export": exported[id], "import": imported[i], "feed": []byte(live.objects[kind+" "+id]), "feed from the beginning": []byte(late.objects[kind+" "+id]),
+						"export": exported[id], "import": imported[i], "feed": []byte(live.Objects[kind+" "+id]), "feed from the beginning": []byte(late.Objects[kind+" "+id]),
 					} {
 						if !carries(to, field) {
 							continue
@@ -202,11 +203,11 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 }
 
 // withNeighbour runs a test on five nodes at tea.example, which federate with one other server.
-func withNeighbour(t *testing.T, test func(*simulation, *fediverse.Server)) {
+func withNeighbour(t *testing.T, test func(*simcluster.Simulation, *fediverse.Server)) {
 	fediverse.Key() // outside the bubble, since tests share it
 	synctest.Test(t, func(t *testing.T) {
 		var network fediverse.Network
-		s := layout{Nodes: 5}.open(t, lan, nil)
+		s := simcluster.Layout{Nodes: 5}.Open(t, simcluster.LAN, nil)
 		s.Configure = func(cfg *config.Config, deps *node.Deps) {
 			cfg.PublicURL, deps.Servers = "https://tea.example", &network
 		}
@@ -218,14 +219,14 @@ func withNeighbour(t *testing.T, test func(*simulation, *fediverse.Server)) {
 }
 
 // resolve looks up an address or a URL.
-func (s *simulation) resolve(who *account, query any) (found social.Resolved) {
+func resolve(s *simcluster.Simulation, who *simcluster.Account, query any) (found social.Resolved) {
 	s.T.Helper()
 	s.Expect(http.StatusOK, 0, who, "GET", "/v1/resolve?q="+url.QueryEscape(query.(string)), nil, &found)
 	return found
 }
 
 // fillEveryOrigin returns an account and a post of another server, by type, as who sees them.
-func (s *simulation) fillEveryOrigin(who *account, far *fediverse.Server) map[string]json.RawMessage {
+func fillEveryOrigin(s *simcluster.Simulation, who *simcluster.Account, far *fediverse.Server) map[string]json.RawMessage {
 	emoji := []fediverse.Doc{{"type": "Emoji", "name": ":tea:", "icon": fediverse.Doc{"type": "Image", "url": "https://far.example/tea.png"}}}
 	author := far.NewAccount("carol")
 	note := author.Note("<p><b>:tea:</b></p>")
@@ -233,15 +234,15 @@ func (s *simulation) fillEveryOrigin(who *account, far *fediverse.Server) map[st
 	author.Actor["type"], author.Actor["tag"], note["tag"] = "Group", emoji, emoji
 	far.Publish(author.Actor)
 	far.Publish(note)
-	p := s.resolve(who, note["id"]).Post
-	return map[string]json.RawMessage{social.TypeUser: schema.Document(s.resolve(who, author.URI).User), social.TypePost: schema.Document(p)}
+	p := resolve(s, who, note["id"]).Post
+	return map[string]json.RawMessage{social.TypeUser: schema.Document(resolve(s, who, author.URI).User), social.TypePost: schema.Document(p)}
 }
 
 // fillEveryField sets every field of an account and its posts. It calls beforeVotes once the posts
 // exist.
-func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
+func fillEveryField(s *simcluster.Simulation, ada, bob *simcluster.Account, beforeVotes func()) {
 	type object = map[string]any
-	do := func(who *account, method, path string, body any) string {
+	do := func(who *simcluster.Account, method, path string, body any) string {
 		s.T.Helper()
 		time.Sleep(5 * time.Millisecond) // posts sort by the millisecond
 		text, isText := body.(string)
@@ -275,10 +276,10 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	})
 	const wav = "RIFF\x2c\x01\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00data\x08\x01\x00\x00" // 264 samples
 	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", wav+strings.Repeat("\x80", 264))}})
-	film := do(ada, "POST", "/v1/media", string(mustValue(os.ReadFile("../services/content/media/testdata/red.m4v"))))
+	film := do(ada, "POST", "/v1/media", string(testenv.Must(os.ReadFile("../content/media/testdata/red.m4v"))))
 	do(ada, "PATCH", "/v1/media/"+film, object{"focus": object{"x": 0.5, "y": -1}, "thumbnail": do(ada, "POST", "/v1/media", picture.String())})
 	do(ada, "POST", "/v1/posts", object{"media": []string{film}})
-	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", string(mustValue(os.ReadFile("../services/content/media/pictures/testdata/moving.gif"))))}})
+	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", string(testenv.Must(os.ReadFile("../content/media/pictures/testdata/moving.gif"))))}})
 	do(ada, "PATCH", "/v1/posts/"+first, object{"text": "more #tea for @bob"})
 	do(ada, "PUT", "/v1/posts/"+first+"/pin", "")
 	do(ada, "POST", "/v1/posts", object{"text": "for some", "visibility": "followers", "to": []string{"@bob"}})
