@@ -12,7 +12,7 @@ import (
 
 // backups returns the service that reads and writes this node's backups.
 func (n *Node) backups() operator.Backups {
-	return operator.Backups{Store: n.store, Blocks: n.blocks, Version: n.version, Hold: func(rows []store.Entry) []store.Entry { return restore.Hold(rows, n.deps.Now()) }}
+	return operator.Backups{Store: n.store, Blocks: n.blocks, Version: n.version, Now: n.deps.Now, Hold: func(rows []store.Entry) []store.Entry { return restore.Hold(rows, n.deps.Now()) }}
 }
 
 // startBackups serves partitions to nodes that take backups and, if backup storage is configured,

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"grapevine/node/apitypes"
 	"grapevine/p2p/cluster"
 )
 
@@ -19,8 +20,12 @@ func (n *Node) confineNetwork() {
 
 // whyClosed returns why the node does not serve the community, or "" if it does.
 func (n *Node) whyClosed() string {
+	const advice = "; try another node. The operator finds the fix with `grapevine status`"
 	if doubt := n.deps.Founding.Doubt(); doubt != nil && doubt.Unready {
-		return doubt.What + "; try another node. The operator finds the fix with `grapevine status`"
+		return doubt.What + advice
+	}
+	if p := n.clock.Problem(); p != nil && p.Severity == apitypes.HealthFailing {
+		return p.What + advice
 	}
 	return ""
 }

@@ -61,6 +61,8 @@ type Deps struct {
 	History string
 	// RosterFile is the file that remembers former members across restarts; "" means none.
 	RosterFile string
+	// ClockFile is the file that remembers the time across restarts; "" means none.
+	ClockFile string
 	// AccessFile is the file that remembers the members-only setting across restarts; "" means none.
 	AccessFile string
 	// BackupStorage stores the scheduled backups; nil disables them.
@@ -100,7 +102,7 @@ type Deps struct {
 	Process, Usage prometheus.Gatherers
 	// Router selects the replicas to query; nil means routing by health.
 	Router replica.Router
-	// Now is the wall clock; nil means time.Now.
+	// Now is the system clock; nil means time.Now.
 	Now func() time.Time
 	// Coordinated is called for every write that this node coordinates; see
 	// replica.Config. It may be nil.

@@ -31,7 +31,8 @@ func (n *Node) makeFederation(
 	}
 	n.federation = federation.New(federation.Config{
 		Rows: n.store, Users: accounts, Graph: relations, Rules: n.policy, Foreign: n.foreign, Posts: postService, Emoji: func() *emoji.Set { return n.emoji.Current() },
-		Client: client, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady, Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
+		Client: client, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady, DoubtsTime: n.clock.IsDoubted,
+		Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
 		Media:      func() federation.Media { return n.media },
 		Moderation: moderators, MaxInbox: n.cfg.MaxInFlight / 2,
 		Partitions: federation.Partitions{

@@ -48,9 +48,9 @@ func (n *Node) startFiles() *files.Service {
 	collector := files.NewCollector(files.CollectorConfig{
 		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot,
 		Owners:  n.ownerCount,
-		Changed: n.blocks.Changed, Now: n.deps.Now, Logger: n.log,
+		Changed: n.blocks.Changed, Now: n.clock.Earliest, Logger: n.log,
 	})
-	uploads := &objects.Expiry{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Log: n.log, Now: n.deps.Now}
+	uploads := &objects.Expiry{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Log: n.log, Now: n.clock.Earliest}
 	for name, run := range map[string]func(context.Context){
 		"file block replication": n.blocks.Run, "file block scrubbing": n.blocks.Scrub, "file cleanup": collector.Run, "expired upload cleanup": uploads.Run,
 	} {

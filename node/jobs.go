@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -44,16 +43,9 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 	})
 	n.parts.add("the job broker", n.onceServing(broker.Run))
 	stopping := func() bool { return n.stopping.Load() || n.draining.Load() }
-	others := &clocks{transport: n.deps.Transport, now: n.deps.Now, known: map[p2p.NodeID]*clock{}}
 	n.jobs = jobs.New(jobs.Config{
 		Rows: n.store, Nodes: (*jobNodes)(n), Secrets: n.secrets,
 		Stopping: stopping, Now: n.deps.Now, Metrics: metrics,
-		Ahead: func(ctx context.Context, slot store.Slot) time.Duration {
-			if owners := (*jobNodes)(n).Owners(slot); len(owners) > 0 {
-				return others.ahead(ctx, p2p.NodeID(owners[0]))
-			}
-			return 0
-		},
 	})
 	return broker
 }
@@ -63,9 +55,10 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 func (n *Node) startOwnJobs(broker *jobs.Broker, postService *posts.Service, archives *accountarchive.Service, moderators *moderation.Service) *builtin.Service {
 	scheduler := &builtin.Service{Jobs: n.jobs, Posts: postService, Takeout: archives, Files: n.files, Hold: moderators.Hold, Now: n.deps.Now}
 	n.parts.add("built-in jobs", until(func(ctx context.Context) {
-		n.jobs.Serve(ctx, broker, map[string]jobs.Work{
-			social.PostsQueue: scheduler.Publish, social.ExportsQueue: scheduler.Export, social.ImportsQueue: scheduler.Import, social.HeldQueue: moderators.Lapse,
-		})
+		n.jobs.Serve(ctx, broker, map[string]jobs.Work{social.ExportsQueue: scheduler.Export, social.ImportsQueue: scheduler.Import})
+	}))
+	n.parts.add("scheduled and held posts", n.onceSureOfTime(func(ctx context.Context) {
+		n.jobs.Serve(ctx, broker, map[string]jobs.Work{social.PostsQueue: scheduler.Publish, social.HeldQueue: moderators.Lapse})
 	}))
 	return scheduler
 }

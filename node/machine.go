@@ -89,6 +89,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	metrics := prometheus.NewRegistry()
 	deps := Deps{Block: m.block, CanAccept: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data, RemoteMedia: filepath.Join(cfg.Data, "remote-media")}
 	deps.AccessFile = filepath.Join(cfg.Data, "members-only")
+	deps.ClockFile = filepath.Join(cfg.Data, "clock")
 	deps.RosterFile = filepath.Join(cfg.Data, "roster.json")
 	deps.Process, deps.Usage = processMetrics()
 	m.Metrics = append(prometheus.Gatherers{metrics}, deps.Process...)

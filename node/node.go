@@ -20,6 +20,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/node/apitypes"
+	"grapevine/node/clock"
 	"grapevine/node/config"
 	"grapevine/node/front/activitypub"
 	"grapevine/node/front/console"
@@ -113,6 +114,9 @@ type Node struct {
 	started    time.Time
 	parts      closers
 
+	clock       *clock.Clock
+	systemClock func() time.Time
+
 	operator *operator.Service
 	heat     *operator.Heat
 	tracer   *trace.Tracer
@@ -134,10 +138,8 @@ func assemble(cfg config.Config, deps Deps, log *slog.Logger, metrics *prometheu
 	if deps.Now == nil {
 		deps.Now = time.Now
 	}
-	n := &Node{
-		cfg: cfg, deps: deps, log: log, started: deps.Now(),
-		heat: operator.NewHeat(),
-	}
+	n := &Node{cfg: cfg, deps: deps, log: log, heat: operator.NewHeat()}
+	n.setClock(metrics)
 	n.confineNetwork()
 	if deps.Reachable == nil {
 		n.deps.Reachable = n.deps.Members.Alive
@@ -157,6 +159,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err := n.openStore(metrics); err != nil {
 		return err
 	}
+	n.parts.add("the clock", until(n.runClock))
 	n.parts.add("the rotation of the secret", n.onceServing(n.keeper.Run))
 	n.parts.add("the upgrade", n.onceServing(n.upgrade.Run))
 	if err := n.openCache(metrics); err != nil {
@@ -176,7 +179,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	homes := n.startHomes()
 	accounts, err = users.New(users.Config{
-		Rows: n.store, Secrets: n.secrets, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
+		Rows: n.store, Secrets: n.secrets, Now: n.deps.Now, Earliest: n.clock.Earliest, Cache: n.cache, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
 		MembersOnly: rules.MembersOnly, HasFederated: rules.HasFederated,
 	})
@@ -194,7 +197,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	})
 	timelines := n.startTimelines(postService)
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
-	n.parts.add("poll closing", n.onceServing(func(ctx context.Context) {
+	n.parts.add("poll closing", n.onceSureOfTime(func(ctx context.Context) {
 		postService.ClosePolls(ctx, n.store, func(slot store.Slot) bool { return n.store.Leads(n.store.Ring().PartitionOf(slot)) })
 	}))
 	if err := n.startFanout(metrics); err != nil {
@@ -247,6 +250,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	publisher := &publishing.Service{
 		Posts: postService, Scheduler: scheduler, Moderation: moderators, Channels: inbox, Media: uploads, Limit: publishing.NewLimit(n.cfg.PostsPerMinute),
+		Now: n.deps.Now,
 	}
 	searchService, indexer := n.startSearch(metrics, postService, accounts, relations)
 	trending, counter := n.startTrends(metrics, postService)
@@ -335,7 +339,7 @@ func (n *Node) startHomes() *routing.Homes {
 
 func (n *Node) openStore(metrics prometheus.Registerer) error {
 	if n.deps.Router == nil {
-		router := routing.New(routing.Config{Self: n.deps.Transport.Self(), Alive: n.deps.Members.Alive, Now: n.deps.Now})
+		router := routing.New(routing.Config{Self: n.deps.Transport.Self(), Alive: n.deps.Members.Alive})
 		metrics.MustRegister(router)
 		n.deps.Router = router
 	}
@@ -382,8 +386,8 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Problems: n.withSecrets(n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics))))),
 		Revoke:   n.keeper.Revoke, Roster: members, Revoked: n.isRevoked,
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
-		Founding:  n.deps.Founding,
-		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
+		Founding:  n.deps.Founding, SystemClock: n.systemClock, ClockProblem: n.clock.Problem,
+		Now: n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
 	})
 }
 
@@ -417,7 +421,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Current:     n.store.Current,
 		Gather:      true,
 		Rules: rules.New(rules.Config{
-			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, WantedCard: n.wantedCard(), HasRelays: n.policy.HasRelays,
+			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, WantedCard: n.wantedCard(), HasRelays: n.policy.HasRelays, Now: n.deps.Now,
 			HasFederated: func(ctx context.Context) (bool, error) {
 				f, err := n.policy.Federation(ctx)
 				return f.Domain != "", err

@@ -50,6 +50,19 @@ func (c *Clock) Now() Timestamp {
 	return c.last
 }
 
+// Rewind forgets the timestamps that were issued if they are more than twice MaxAhead ahead of wall time, and
+// reports whether it did. Only a wrong wall clock issues those, and later ones would all be dated as far ahead.
+func (c *Clock) Rewind() bool {
+	now := c.wall()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.last <= At(now.Add(2*MaxAhead)) {
+		return false
+	}
+	c.last = At(now)
+	return true
+}
+
 // Observe makes later timestamps exceed remote. It refuses, and returns false, when
 // remote is more than MaxAhead ahead of wall time, so that a node with a wrong clock
 // cannot advance the clocks of the others.

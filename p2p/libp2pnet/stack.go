@@ -15,7 +15,6 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 	"github.com/libp2p/go-libp2p/p2p/net/upgrader"
-	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
 	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
 )
 
@@ -56,7 +55,7 @@ func newStack(key crypto.PrivKey, private *privateNetwork, resources network.Res
 
 func newTransport(key crypto.PrivKey, private *privateNetwork, resources network.ResourceManager, gate connmgr.ConnectionGater) (*tcp.TcpTransport, error) {
 	muxers := []upgrader.StreamMuxer{{ID: yamux.ID, Muxer: yamux.DefaultTransport}}
-	tls, err := libp2ptls.New(libp2ptls.ID, key, muxers)
+	tls, err := newTLSTransport(key)
 	if err != nil {
 		return nil, err
 	}

@@ -45,6 +45,8 @@ type Config struct {
 	Version    string // of the program
 	// Steady reports whether all nodes have been reachable for a while. Nil means always.
 	Steady func() bool
+	// DoubtsTime reports whether Now may be far ahead, so that nothing must expire. Nil means never.
+	DoubtsTime func() bool
 	// MaxInbox is the maximum number of activities that the node receives at once.
 	MaxInbox   int
 	Partitions Partitions

@@ -61,6 +61,9 @@ func (s *Service) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-turns.C: // the time selects the partition, so a restart does not begin again
+			if s.cfg.DoubtsTime != nil && s.cfg.DoubtsTime() {
+				continue
+			}
 			if err := s.sweep(ctx, store.Partition(now.UnixNano()/int64(turn)%int64(partitions))); err != nil && ctx.Err() == nil {
 				s.cfg.Log.Warn("could not remove all expired remote content; will retry in a day", "err", err)
 			}

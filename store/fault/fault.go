@@ -26,7 +26,17 @@ const (
 	PassChange          Name = "pass-change"            // View.Changes skips the first change
 	DropUnfinished      Name = "drop-unfinished"        // a partition moves without the changes that fan-out has not finished
 	SkipRelay           Name = "skip-relay"             // owners whose link has failed do not use a relay
+	IgnoreLease         Name = "ignore-lease"           // a write is applied although its sender has given up
 	SkipValidation      Name = "skip-validation"        // a transaction commits although the rows that it read have changed
+
+	// In store/watermark.
+	SkipWatermark Name = "skip-watermark" // a page shows items although older ones are still on their way
+
+	// In services/platform/paging.
+	FailPartialPages Name = "fail-partial-pages" // one unreachable item fails a page
+
+	// In services/feeds/live.
+	SkipMissedChanges Name = "skip-missed-changes" // a stream does not look for the deletions and edits that it has missed
 
 	// In store/replica/internal/stream.
 	SkipRemovals        Name = "skip-removals"         // a source does not publish the removal of a row
@@ -35,7 +45,8 @@ const (
 	CacheIgnoresSession Name = "cache-ignores-session" // a cache answers before it has the writes of the session
 
 	// In services/fanout/rules.
-	SkipRejects Name = "skip-rejects" // other servers are not told that a follow has ended
+	KeepUnanswered Name = "keep-unanswered" // a post whose response nobody got stays beside its retry
+	SkipRejects    Name = "skip-rejects"    // other servers are not told that a follow has ended
 
 	// In services/integrations/jobs.
 	KeepLease Name = "keep-lease" // a job whose lease has expired is not requeued
@@ -51,6 +62,9 @@ const (
 	ForwardTwice  Name = "forward-twice"  // a write whose reply was lost goes to the next owner
 	ForgetSession Name = "forget-session" // a home node ignores its account's recent writes
 	TrustNewHome  Name = "trust-new-home" // a node that has just become the home reads as usual
+
+	// In node/clock.
+	TrustSystemClock Name = "trust-system-clock" // a node uses its system clock as it is
 
 	// In node/ops/backups.
 	SweepDuringBackup Name = "sweep-during-backup" // blocks are removed although a backup is unfinished

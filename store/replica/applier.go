@@ -137,6 +137,9 @@ func (s *Store) refuseQueued() {
 }
 
 func (s *Store) applyGroup(first work) (size int) {
+	if s.clock.Rewind() {
+		s.log.Warn("earlier writes of this node are dated in the future, because its clock was ahead; new ones get the current time")
+	}
 	group := []work{first}
 	err := s.inEngineBatch(func(eb *engineBatch) error {
 		err := first.add(eb)

@@ -106,6 +106,9 @@ func (x *Exchange) checkOpen() error {
 	if why == "" || x.policy.Exempt || x.IsOperator() || strings.HasPrefix(x.Request.URL.Path, "/v1/cluster/") {
 		return nil
 	}
+	if x.inbound != nil {
+		x.inbound.failure = declined(why)
+	}
 	return NewError(Unavailable, "", why)
 }
 

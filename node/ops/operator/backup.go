@@ -23,6 +23,7 @@ type Backups struct {
 	Store backupStore
 	// Blocks holds the contents of files.
 	Blocks store.Blocks
+	Now    func() time.Time
 	// Hold returns the rows to restore for some rows of a backup, with the work that is due held back.
 	Hold func([]store.Entry) []store.Entry
 	// Secrets is needed only to restore.
@@ -140,7 +141,7 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 		return apitypes.Restored{}, err
 	}
 	if only != apitypes.RestoreCauses {
-		if _, _, err := b.Store.Restore(ctx, schema.RestoreMarks(rows, time.Now())); err != nil {
+		if _, _, err := b.Store.Restore(ctx, schema.RestoreMarks(rows, b.Now())); err != nil {
 			return apitypes.Restored{}, err
 		}
 	}
@@ -188,7 +189,7 @@ func (b Backups) markWebhooks(ctx context.Context, rows []store.Entry) error {
 		if e.Key.Family != schema.FamilyWebhook {
 			continue
 		}
-		mark := store.FieldValue{ID: schema.FieldWebhookRestored, Value: schema.EncodeTime(time.Now())}
+		mark := store.FieldValue{ID: schema.FieldWebhookRestored, Value: schema.EncodeTime(b.Now())}
 		if _, err := b.Store.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: e.Key, Op: store.Update, Fields: []store.FieldValue{mark}}}}); err != nil {
 			return fmt.Errorf("marking a webhook as restored: %w", err)
 		}

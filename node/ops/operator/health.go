@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"grapevine/node/apitypes"
 	"grapevine/node/ops/health"
@@ -17,7 +18,7 @@ import (
 func (s *Service) Health(ctx context.Context) apitypes.Health {
 	h := apitypes.Health{
 		Status: apitypes.HealthOK, Node: string(s.self()), Name: s.name(ctx), Version: s.cfg.Version, Formats: s.cfg.Formats, Upgrade: new(s.cfg.Upgrade.Status()),
-		StartedAt: s.cfg.Started.UTC(), UptimeSeconds: s.cfg.Now().Sub(s.cfg.Started).Seconds(),
+		StartedAt: s.cfg.Started.UTC(), UptimeSeconds: time.Since(s.cfg.Started).Seconds(),
 		RingState: s.ringState(), Readiness: s.Readiness(ctx), Problems: []apitypes.HealthProblem{},
 		Transfers: []apitypes.Transfer{}, Engine: s.cfg.Engine.Stats(), Load: s.load.Load(),
 	}
@@ -182,6 +183,10 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 		}
 		worse(severity, apitypes.HealthProblem{What: doubt.What, Do: doubt.Do})
 		explained = append(explained, doubt.What)
+	}
+	if p := s.cfg.ClockProblem(); p != nil {
+		worse(p.Severity, *p)
+		explained = append(explained, p.What)
 	}
 	if r := h.Readiness; !r.Ready && !slices.Contains(explained, r.Reason) {
 		worse(apitypes.HealthDegraded, apitypes.HealthProblem{What: h.Readiness.Reason, Do: s.notReadyAdvice(r.Reason)})

@@ -48,7 +48,7 @@ func newLinks(t p2p.Transport, now func() time.Time, version string) *links {
 
 // answerClock is the handler of protoClock.
 func (s *Service) answerClock(context.Context, p2p.NodeID, []byte) ([]byte, error) {
-	b := binary.BigEndian.AppendUint64(nil, uint64(s.cfg.Now().UnixNano()))
+	b := binary.BigEndian.AppendUint64(nil, uint64(s.cfg.SystemClock().UnixNano()))
 	return append(b, s.cfg.Version...), nil
 }
 

@@ -22,7 +22,7 @@ func (s *Service) Load(context.Context) (apitypes.Load, error) {
 	requests, failed := f.requests()
 	syncs := f.histogram("grapevine_engine_sync_seconds")
 	return apitypes.Load{
-		Node: string(s.self()), At: s.cfg.Now().UTC(), UptimeSeconds: s.cfg.Now().Sub(s.cfg.Started).Seconds(),
+		Node: string(s.self()), At: s.cfg.Now().UTC(), UptimeSeconds: time.Since(s.cfg.Started).Seconds(),
 		Requests: apitypes.Requests{
 			Served: requests.count, Failed: failed, InFlight: f.sum("grapevine_http_requests_in_flight"),
 			Seconds: requests.seconds, Buckets: requests.buckets,
@@ -170,7 +170,7 @@ func (s *Service) sampleLoad(spare int64) (loadSample, error) {
 	engine := s.cfg.Engine.Stats()
 	requests, queue := f.histogram("grapevine_http_request_duration_seconds"), f.histogram("grapevine_replica_queue_seconds")
 	return loadSample{
-		uptime: s.cfg.Now().Sub(s.cfg.Started).Seconds(),
+		uptime: time.Since(s.cfg.Started).Seconds(),
 		served: requests.count, inside: requests.seconds, queued: queue.count, waited: queue.seconds,
 		cpu: f.sum("process_cpu_seconds_total"), cores: float64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())),
 		inFlight: f.sum("grapevine_http_requests_in_flight"), limit: f.sum("grapevine_http_concurrency_limit"),

@@ -30,6 +30,11 @@ import (
 
 // Config gives a Service access to its node. All fields but History and those for certificates are required.
 type Config struct {
+	// SystemClock is the clock that nodes compare for the operator; nil means Now.
+	SystemClock func() time.Time
+	// ClockProblem is clock.Clock.Problem. It may be nil.
+	ClockProblem func() *apitypes.HealthProblem
+
 	Store     replicas
 	Engine    interface{ Stats() store.EngineStats }
 	Transport p2p.Transport
@@ -130,8 +135,14 @@ type Service struct {
 
 // New returns a Service, and starts answering requests from other nodes.
 func New(cfg Config) *Service {
+	if cfg.SystemClock == nil {
+		cfg.SystemClock = cfg.Now
+	}
+	if cfg.ClockProblem == nil {
+		cfg.ClockProblem = func() *apitypes.HealthProblem { return nil }
+	}
 	s := &Service{
-		cfg: cfg, links: newLinks(cfg.Transport, cfg.Now, cfg.Version), statusCache: statusCache{lock: make(chan struct{}, 1)},
+		cfg: cfg, links: newLinks(cfg.Transport, cfg.SystemClock, cfg.Version), statusCache: statusCache{lock: make(chan struct{}, 1)},
 	}
 	s.peerProgress, s.indexes.peers = newPeerProgress(s.askCaughtUp), newPeerProgress(s.askIndexed)
 	cfg.Metrics.MustRegister(nodeMetrics{s}, loadMetrics{s})

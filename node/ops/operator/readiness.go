@@ -168,7 +168,7 @@ func (s *Service) ready() (bool, string) {
 
 // storeReady reports whether the node serves reads and writes, and the reason if not.
 func (s *Service) storeReady() (bool, string) {
-	switch doubt := s.cfg.Founding.Doubt(); {
+	switch doubt, clock := s.cfg.Founding.Doubt(), s.cfg.ClockProblem(); {
 	case s.cfg.Draining():
 		return false, draining
 	case s.cfg.Revoked():
@@ -184,6 +184,8 @@ func (s *Service) storeReady() (bool, string) {
 		return false, "this node has its own cluster, although --join lists other nodes"
 	case doubt != nil && doubt.Unready:
 		return false, doubt.What
+	case clock != nil && clock.Severity == apitypes.HealthFailing:
+		return false, clock.What
 	case s.isEdge() && !s.reachesOwner():
 		return false, cutOff
 	case s.isEdge():

@@ -90,7 +90,7 @@ func (s *Service) surplus(all []store.Entry, generation string) (removed []store
 	}
 	slices.SortFunc(all, func(a, b store.Entry) int { return expires(a).Compare(expires(b)) })
 	for i, e := range all {
-		if len(all)-i >= maxLogIns || !s.now().Before(expires(e)) {
+		if len(all)-i >= maxLogIns || !s.earliest().Before(expires(e)) {
 			removed = append(removed, store.Mutation{Key: e.Key, Op: store.Remove})
 		}
 	}
@@ -246,7 +246,7 @@ func (s *Service) revocation(ctx context.Context, user, id string) ([]store.Muta
 	}
 	var grants []store.Key
 	for _, e := range old {
-		if made, _ := e.Row.First(); s.now().Sub(made.Time.Time()) > revokedFor && schema.Other(e.Key) != id {
+		if made, _ := e.Row.First(); s.earliest().Sub(made.Time.Time()) > revokedFor && schema.Other(e.Key) != id {
 			grants = append(grants, schema.Grant(user, schema.Other(e.Key)))
 		}
 	}

@@ -57,6 +57,8 @@ type Config struct {
 	Rows store.Rows
 	// Secrets signs tokens and codes, and encrypts the secrets of authenticators.
 	Secrets *secrets.Keyring
+	// Earliest returns a time that has certainly come. Nil means Now.
+	Earliest func() time.Time
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Cache holds decrypted tokens and decoded users. If nil, nothing is cached.
@@ -89,6 +91,7 @@ type Config struct {
 // Service manages accounts. It is safe for concurrent use.
 type Service struct {
 	rows       store.Rows
+	earliest   func() time.Time
 	now        func() time.Time
 	ended      func(context.Context, string)
 	policy     Policy // may be nil
@@ -112,6 +115,9 @@ func New(cfg Config) (*Service, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
+	if cfg.Earliest == nil {
+		cfg.Earliest = cfg.Now
+	}
 	if cfg.Ended == nil {
 		cfg.Ended = func(context.Context, string) {}
 	}
@@ -131,7 +137,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	tokens := memo.NewTable(cfg.Cache, "tokens", func(c claims) int { return identityBytes + len(c.Scopes) })
 	s := &Service{
-		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, membersOnly: cfg.MembersOnly, hasFederated: cfg.HasFederated,
+		rows: cfg.Rows, now: cfg.Now, earliest: cfg.Earliest, ended: cfg.Ended, membersOnly: cfg.MembersOnly, hasFederated: cfg.HasFederated,
 		secrets: cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"),
 		policy: cfg.Policy, mail: cfg.Mail, passwords: passwords, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),

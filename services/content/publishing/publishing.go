@@ -41,6 +41,7 @@ type Service struct {
 		Duplicate(ctx context.Context, who social.Identity, id string) (social.Media, error)
 		SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error)
 	}
+	Now func() time.Time
 	// Limit is made by NewLimit. Beyond it, all methods but Redraft fail with a *ratelimit.Error.
 	Limit *ratelimit.Limiter
 }
@@ -80,7 +81,7 @@ func (s *Service) Post(ctx context.Context, who social.Identity, n social.NewPos
 
 // hold holds a post for the moderators, with its current audience.
 func (s *Service) hold(ctx context.Context, who social.Identity, n social.NewPost) (social.Job, error) {
-	n, err := s.Posts.Check(ctx, who, n, time.Now())
+	n, err := s.Posts.Check(ctx, who, n, s.Now())
 	if err != nil && !errors.Is(err, social.ErrReview) {
 		return social.Job{}, err
 	}

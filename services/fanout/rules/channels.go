@@ -2,7 +2,6 @@ package rules
 
 import (
 	"context"
-	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -62,7 +61,7 @@ func (d *derivation) trimChannel(ctx context.Context, channel string) error {
 		return err
 	}
 	for _, e := range oldest {
-		if time.Since(social.TimeOf(schema.Other(e.Key))) <= social.ChannelHistory {
+		if d.now().Sub(social.TimeOf(schema.Other(e.Key))) <= social.ChannelHistory {
 			break
 		}
 		if err := remove(e); err != nil {

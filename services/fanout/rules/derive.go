@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
@@ -22,6 +23,7 @@ const (
 
 // derivation turns changed keys into mutations, based on the current rows.
 type derivation struct {
+	now             func() time.Time
 	rows            store.Rows
 	partitionOf     func(store.Slot) store.Partition
 	send            func(ctx context.Context, ms []store.Mutation, full bool) error

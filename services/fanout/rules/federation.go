@@ -36,7 +36,7 @@ func (d *derivation) federate(ctx context.Context, k store.Key, row crdt.Row) er
 	}
 	if row.Exists() {
 		restored, err := d.restoredAt(k.Slot)
-		if err != nil || row.Time() < restored || d.copied && time.Since(row.Time().Time()) > federationAge {
+		if err != nil || row.Time() < restored || d.copied && d.now().Sub(row.Time().Time()) > federationAge {
 			return err
 		}
 	}

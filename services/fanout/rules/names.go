@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
@@ -116,7 +115,7 @@ func (d *derivation) replaceLostName(ctx context.Context, name string, claim crd
 	}
 	slot, _ := social.SlotOf(user)
 	notice := social.Notice{
-		ID: social.DerivedID(slot, claim.Time.Time(), name, user), Kind: social.NoticeRenamed, At: time.Now(),
+		ID: social.DerivedID(slot, claim.Time.Time(), name, user), Kind: social.NoticeRenamed, At: d.now(),
 		OldUsername: name, NewUsername: substitute,
 	}
 	ms := append(schema.Rename(user, substitute, further...),

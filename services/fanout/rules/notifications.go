@@ -76,7 +76,7 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 		return nil
 	case d.isHistory(cause.At.Time()):
 		return nil
-	case !exists && (restored || time.Since(cause.At.Time()) > lateAge):
+	case !exists && (restored || d.now().Sub(cause.At.Time()) > lateAge):
 		if before, err := d.notifiedBefore(user, stored, cause.At); err != nil || before {
 			return err
 		}
@@ -108,7 +108,7 @@ const historyAge = 7 * 24 * time.Hour
 
 // isHistory reports whether an action is too old to be announced. It came with a snapshot, so its
 // previous owners have done that, although its notification or delivery may be gone by now.
-func (d *derivation) isHistory(at time.Time) bool { return d.copied && time.Since(at) > historyAge }
+func (d *derivation) isHistory(at time.Time) bool { return d.copied && d.now().Sub(at) > historyAge }
 
 // notifies reports whether notifications are derived from a row.
 func notifies(k store.Key) bool { return len(schema.KindOf(k.Family).Notifies) > 0 }

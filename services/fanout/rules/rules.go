@@ -7,6 +7,7 @@ package rules
 import (
 	"context"
 	"errors"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
@@ -34,6 +35,8 @@ type Config struct {
 	// WantedCard returns the link for which a new or edited post needs a card, or "". Nil means that
 	// there are no cards.
 	WantedCard func(social.Post) string
+	// Now is the wall clock. Nil means time.Now.
+	Now func() time.Time
 }
 
 // Set is all rules. It is safe for concurrent use.
@@ -45,6 +48,9 @@ type Set struct {
 
 // New returns the rules.
 func New(cfg Config) *Set {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
 	if cfg.HasFederated == nil {
 		cfg.HasFederated = func(context.Context) (bool, error) { return false, nil }
 	}
@@ -105,7 +111,7 @@ func (s *Set) Derive(ctx context.Context, b Batch) (Deferred, error) {
 // derivation returns a derivation that uses the given context for reads.
 func (s *Set) derivation(reads context.Context) *derivation {
 	return &derivation{
-		rows: s.cfg.Rows, partitionOf: s.cfg.PartitionOf, reads: reads,
+		rows: s.cfg.Rows, now: s.cfg.Now, partitionOf: s.cfg.PartitionOf, reads: reads,
 		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, tombstones: map[store.Key]bool{}, postponed: map[store.Key]bool{},
 		readerships: s.readerships, operators: s.hooks.known, wantedCard: s.cfg.WantedCard, hasFederated: s.cfg.HasFederated, hasRelays: s.cfg.HasRelays,
 	}

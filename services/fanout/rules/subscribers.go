@@ -2,7 +2,6 @@ package rules
 
 import (
 	"context"
-	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -112,7 +111,7 @@ func (d *derivation) wantsPost(user, author, id string) (bool, error) {
 		}
 	}
 	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.Mute(user, author), schema.FollowedLanguages(user, author)})
-	if err != nil || schema.IsMuting(rows[0], time.Now()) {
+	if err != nil || schema.IsMuting(rows[0], d.now()) {
 		return false, err
 	}
 	if !rows[1].Exists() {

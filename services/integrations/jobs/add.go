@@ -133,7 +133,7 @@ func (s *Service) insert(ctx context.Context, b batch, remember txn.Remember) ([
 	// The report on a held post reads the time of the job from its id.
 	derived := b.once.Key != "" && queue != social.HeldQueue
 	for range addTries {
-		began, now := time.Now(), s.now(ctx, b.who)
+		began, now := time.Now(), s.cfg.Now()
 		var lead time.Duration
 		if derived {
 			// A derived id sorts first within its millisecond. To keep its order among the client's

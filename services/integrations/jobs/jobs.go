@@ -34,11 +34,8 @@ type Config struct {
 	// Stopping reports whether this node is about to stop, in which case workers no longer wait for
 	// jobs here. Nil means never.
 	Stopping func() bool
-	// Ahead returns how far the clock of the leader of a slot's partition is ahead of this node's.
-	// Nil means zero.
-	Ahead   func(context.Context, store.Slot) time.Duration
-	Now     func() time.Time      // the wall clock; nil means time.Now
-	Metrics prometheus.Registerer // nil means none
+	Now      func() time.Time      // the wall clock; nil means time.Now
+	Metrics  prometheus.Registerer // nil means none
 }
 
 // Service implements the API of jobs. It is safe for concurrent use.
@@ -57,17 +54,7 @@ func New(cfg Config) *Service {
 	if cfg.Stopping == nil {
 		cfg.Stopping = func() bool { return false }
 	}
-	if cfg.Ahead == nil {
-		cfg.Ahead = func(context.Context, store.Slot) time.Duration { return 0 }
-	}
 	return &Service{cfg: cfg, moves: moves{cfg.Rows}, events: newEvents(cfg.Metrics)}
-}
-
-// now returns the time on the clock of the leader of who's queues. That node decides when jobs are
-// due and when leases end, so another clock would delay jobs, or end leases too soon.
-func (s *Service) now(ctx context.Context, who social.Identity) time.Time {
-	slot, _ := social.SlotOf(who.User)
-	return s.cfg.Now().Add(s.cfg.Ahead(ctx, store.Slot(slot)))
 }
 
 // dueAt returns when a job is due, to the millisecond.

@@ -153,7 +153,7 @@ func (s *Service) Queues(ctx context.Context, who social.Identity) ([]social.Que
 
 // oldest returns for how many seconds the longest-waiting job has been due.
 func (s *Service) oldest(ctx context.Context, who social.Identity, queue string) (seconds int, err error) {
-	now := s.now(ctx, who)
+	now := s.cfg.Now()
 	err = eachPriority(ctx, s.cfg.Rows, who.User, queue, func(first schema.JobPlace) {
 		seconds = max(seconds, int(now.Sub(first.At).Seconds()))
 	})

@@ -20,7 +20,7 @@ const moveTries = 8
 // Retry makes a job of who due now, with as many attempts as a new one. It fails with Conflict
 // if a worker has the job.
 func (s *Service) Retry(ctx context.Context, who social.Identity, id string) (social.Job, error) {
-	return s.requeue(ctx, who, id, func(j schema.JobRecord) (schema.JobRecord, error) { return renewed(j, s.now(ctx, who)), nil })
+	return s.requeue(ctx, who, id, func(j schema.JobRecord) (schema.JobRecord, error) { return renewed(j, s.cfg.Now()), nil })
 }
 
 // Reschedule makes a waiting job of who due at another time. It fails with Conflict if a worker has
@@ -30,7 +30,7 @@ func (s *Service) Reschedule(ctx context.Context, who social.Identity, id string
 		if j.State != social.JobWaiting {
 			return j, social.Errorf(social.Conflict, "the job has already ended")
 		}
-		j.At = dueAt(at, s.now(ctx, who))
+		j.At = dueAt(at, s.cfg.Now())
 		return j, nil
 	})
 }
@@ -87,7 +87,7 @@ func (s *Service) RetryDead(ctx context.Context, who social.Identity, queue, cur
 	if !isCursor(who.User, queue, social.JobDead, cursor) {
 		return done, social.InvalidField("after", "is not a valid next value; omit it to start again")
 	}
-	began, now := s.cfg.Now(), s.now(ctx, who)
+	began := s.cfg.Now()
 	for done.Next = cursor; ; {
 		places, next, err := s.places(ctx, who.User, queue, social.JobDead, social.PageRequest{Cursor: done.Next, Limit: retryChunk})
 		if err != nil {
@@ -97,7 +97,7 @@ func (s *Service) RetryDead(ctx context.Context, who social.Identity, queue, cur
 		if err != nil {
 			return done, err
 		}
-		n, err := s.retryAll(ctx, who.User, jobs, now)
+		n, err := s.retryAll(ctx, who.User, jobs, began)
 		if err != nil {
 			return done, fmt.Errorf("retry the dead jobs of %s: %w", queue, err)
 		}

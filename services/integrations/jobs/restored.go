@@ -79,7 +79,7 @@ func (s *Service) EndHold(ctx context.Context, job store.Key, due time.Time, dro
 		if j.Keyed {
 			ms = append(ms, store.Mutation{Key: schema.JobKey(user, j.Queue, j.Key), Op: store.Remove})
 		}
-		j.State, j.At, j.Error, j.Keyed = social.JobDead, dueAt(time.Time{}, s.now(ctx, who)), social.DroppedAfterRestore, false
+		j.State, j.At, j.Error, j.Keyed = social.JobDead, dueAt(time.Time{}, s.cfg.Now()), social.DroppedAfterRestore, false
 	}
 	_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: append(ms, move(user, from, j)...)})
 	if err != nil && !errors.Is(err, store.ErrNotFound) { // its owner may have deleted or retried it just now

@@ -117,7 +117,7 @@ func (s *Service) settle(ctx context.Context, who social.Identity, id, lease str
 		}
 	}
 	j.Attempts, j.Lease = attemptOf(lease), lease
-	event := end(&j, s.now(ctx, who))
+	event := end(&j, s.cfg.Now())
 	err = s.moves.step(ctx, who.User, schema.JobPlace{State: social.JobLeased, Job: id, Lease: lease}, &j)
 	if errors.Is(err, store.ErrNotFound) {
 		return s.settled(ctx, who, j)
@@ -164,7 +164,7 @@ func (s *Service) Extend(ctx context.Context, who social.Identity, id, lease str
 		return social.Job{}, errLeaseEnded()
 	}
 	place := schema.JobPlace{State: social.JobLeased, Job: id, Lease: lease}.Key(who.User, j.Queue)
-	now := s.now(ctx, who)
+	now := s.cfg.Now()
 	// An expired lease counts as ended even during the grace period: the Broker may requeue the job
 	// at any moment.
 	row, err := s.cfg.Rows.Get(ctx, place)
