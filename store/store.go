@@ -239,5 +239,6 @@ var (
 	ErrNoSpace     = errors.New("store: the node is low on disk space and is rejecting writes")
 	ErrBehind      = errors.New("store: no reachable owner has seen the session's writes yet")
 	ErrUncertain   = errors.New("store: the coordinator was lost; the write may or may not have been stored")
+	ErrAbandoned   = fmt.Errorf("%w: the request was delayed until its sender gave up", ErrUncertain)
 	ErrDurability  = errors.New("store: written, but with fewer copies than requested")
 )

@@ -5,6 +5,7 @@ package fault
 // Name identifies a fault.
 type Name string
 
+// The faults.
 const (
 	// In store/blocks.
 	AckWithoutBlock Name = "ack-without-block" // a block is acknowledged but not stored

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/store"
 	"grapevine/store/fault"
+	"grapevine/store/watermark"
 )
 
 // work is a change to the engine. The applier calls its methods in this order.
@@ -140,6 +141,8 @@ func (s *Store) applyGroup(first work) (size int) {
 	if s.clock.Rewind() {
 		s.log.Warn("earlier writes of this node are dated in the future, because its clock was ahead; new ones get the current time")
 	}
+	span := s.watermarks.Begin(watermark.Replicating)
+	defer span.End()
 	group := []work{first}
 	err := s.inEngineBatch(func(eb *engineBatch) error {
 		err := first.add(eb)
@@ -156,10 +159,10 @@ func (s *Store) applyGroup(first work) (size int) {
 	if err != nil && (len(group) > 1 || errors.Is(err, store.ErrBatchTooLarge)) {
 		// A single item may have caused the failure, or the group may be larger than estimated.
 		for _, w := range group {
-			s.finishGroup([]work{w}, s.applyAlone(w))
+			s.finishGroup([]work{w}, s.applyAlone(w), span)
 		}
 	} else {
-		s.finishGroup(group, err)
+		s.finishGroup(group, err, span)
 	}
 	s.flushAcks()
 	return len(group)
@@ -198,7 +201,7 @@ func (s *Store) inEngineBatch(fn func(*engineBatch) error) error {
 }
 
 // finishGroup replicates the committed writes and notifies all waiting callers.
-func (s *Store) finishGroup(group []work, err error) {
+func (s *Store) finishGroup(group []work, err error, span *watermark.Span) {
 	if errors.Is(err, store.ErrNoSpace) {
 		s.markMissedWrites(group)
 	} else if err != nil {
@@ -206,7 +209,7 @@ func (s *Store) finishGroup(group []work, err error) {
 	}
 	if err == nil {
 		s.notifyCoordinated(group)
-		s.replicate(group)
+		s.replicate(group, span)
 	}
 	for _, w := range group {
 		s.room.Release(w.size())
@@ -280,6 +283,8 @@ func (s *Store) commit(eb *engineBatch) error {
 	if n := len(eb.changes); n > 0 {
 		s.metrics.applied.Add(float64(n))
 		s.changeLog.committed(eb.changes)
+		s.watermarks.Logged() // before fan-out is woken
+		s.appended.notify(eb.changes)
 		s.applied.broadcast()
 	}
 	return nil

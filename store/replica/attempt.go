@@ -37,13 +37,17 @@ type job[T any] struct {
 // run sends the job to the first owner in order that accepts it. It skips owners that
 // cannot be reached, do not serve the partition, or lack the session's writes, and
 // repeats the round until retryTime as the retry budget allows. If no owner is believed
-// alive, one round is enough.
+// alive, one round is enough, and a request makes it only while that belief is new.
 func (j job[T]) run(ctx context.Context) (T, error) {
 	s := j.s
 	if j.preferLocal && s.serves(j.partition) {
 		if out, err := j.askOne(ctx, s.cfg.Self); err == nil || !retryable(err) {
 			return out, err
 		}
+	}
+	if r := store.RequestOf(ctx); r != nil && !s.anyOwner(j.partition) && (r.Gaps() > 0 || s.StableFor() > retryTime) {
+		var none T
+		return none, errNoOwnerReachable // a page must not wait for each of its dead owners
 	}
 	if j.order == nil {
 		j.order = s.orderFor(j.op, j.partition)
@@ -225,7 +229,7 @@ func outcomeOf(err error) Outcome {
 	}
 	var remote *p2p.RemoteError
 	switch {
-	case errors.Is(err, context.Canceled):
+	case isOneOf(err, context.Canceled, store.ErrAbandoned):
 		return Abandoned
 	case isOneOf(err, p2p.ErrUnreachable, store.ErrUncertain):
 		return Unreachable

@@ -31,7 +31,6 @@ type changeLog struct {
 func (l *changeLog) committed(changes []store.Change) {
 	l.tail.add(changes)
 	l.last.Store(changes[len(changes)-1].Seq)
-	l.appended.notify(changes)
 }
 
 // appendChanges encodes the changes of one commit: the sequence number of the first, then

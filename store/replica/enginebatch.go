@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
@@ -270,6 +271,9 @@ func (eb *engineBatch) coordinate(l *localWrite) (delta, error) {
 		}
 	}
 	d := delta{partition: p, dot: eb.nextDot(p), time: eb.s.clock.Now()}
+	if !l.until.IsZero() && time.Now().After(l.until) { // after the timestamp, which thus precedes those of later requests
+		return delta{}, errExpired
+	}
 	changed := d.change(eb.named, w.Mutations)
 	if len(changed) == 0 {
 		return emptyDelta(p, eb.named), nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"grapevine/p2p"
 	"grapevine/store"
@@ -29,7 +30,7 @@ func (s *Store) anyOwner(p store.Partition) bool {
 //
 // A hint holder cannot wait for the session's writes on other nodes, so it refuses a write
 // that depends on them.
-func (s *Store) asHint(ctx context.Context, p store.Partition, w store.Write, size int, d wire.Demand, durability int) (store.Receipt, error) {
+func (s *Store) asHint(ctx context.Context, p store.Partition, w store.Write, size int, d wire.Demand, durability int, until time.Time) (store.Receipt, error) {
 	if s.hintBytes()+int64(size) > maxHints {
 		return store.Receipt{}, store.ErrUnavailable
 	}
@@ -41,7 +42,7 @@ func (s *Store) asHint(ctx context.Context, p store.Partition, w store.Write, si
 		return store.Receipt{}, err
 	}
 	local := newLocalWrite(p, w, size)
-	local.asHint, local.lacksSession = true, !s.hasSessionWrites(p, needs)
+	local.asHint, local.lacksSession, local.until = true, !s.hasSessionWrites(p, needs), until
 	if err := s.submit(ctx, local); err != nil {
 		return store.Receipt{}, err
 	}

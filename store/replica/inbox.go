@@ -15,26 +15,27 @@ const Wire = 6
 
 // The protocol names of this package, except membership.Protocol.
 const (
-	protoBundle   = "replica/bundle/4" // one-way: batches and acknowledgements, see encodeBundle
-	protoWrite    = "replica/write/6"  // a write for its coordinator -> receipt
-	protoWrite5   = "replica/write/5"  // the same, as the previous release sends most writes
-	protoWrites   = "replica/writes/4" // writes of any partitions -> which were applied
-	protoPush     = "replica/push"     // batch -> nothing, when durable
-	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
-	protoSeen     = "replica/seen"     // replica -> highest known sequence numbers
-	protoSync     = "replica/sync"     // digests
-	protoVecs     = "replica/vecs"     // version vectors
-	protoFetch    = "replica/fetch"    // missing dots -> page
-	protoSnapshot = "replica/snapshot" // key -> page of the rows after it
-	protoProgress = "replica/progress/5"
-	protoCompare  = "replica/compare"   // digests of vector and rows -> whether they are equal
-	protoRead     = "replica/read"      // read on behalf of another node
-	protoLookup   = "replica/lookup/2"  // keys or ranges of any partitions -> their rows or counts
-	protoRenew    = "replica/renew/6"   // partitions and a position in the change stream -> the changes since, and a lease
-	protoFill     = "replica/fill/6"    // reads of any kind -> their results, and the changes that the caller lacks
-	protoDeliver  = "replica/deliver/6" // changes that a write waits for -> nothing, when they are applied
-	protoFlush    = "replica/flush/4"   // row groups -> nothing, when no cache serves their old rows
-	protoRestore  = "replica/restore"   // rows of a backup
+	protoBundle    = "replica/bundle/4" // one-way: batches and acknowledgements, see encodeBundle
+	protoWrite     = "replica/write/6"  // a write for its coordinator -> receipt
+	protoWrite5    = "replica/write/5"  // the same, as the previous release sends most writes
+	protoWrites    = "replica/writes/4" // writes of any partitions -> which were applied
+	protoPush      = "replica/push"     // batch -> nothing, when durable
+	protoHold      = "replica/hold"     // batch -> nothing, when kept for unreachable owners
+	protoSeen      = "replica/seen"     // replica -> highest known sequence numbers
+	protoSync      = "replica/sync"     // digests
+	protoVecs      = "replica/vecs"     // version vectors
+	protoFetch     = "replica/fetch"    // missing dots -> page
+	protoSnapshot  = "replica/snapshot" // key -> page of the rows after it
+	protoProgress  = "replica/progress/5"
+	protoCompare   = "replica/compare"   // digests of vector and rows -> whether they are equal
+	protoRead      = "replica/read"      // read on behalf of another node
+	protoLookup    = "replica/lookup/2"  // keys or ranges of any partitions -> their rows or counts
+	protoRenew     = "replica/renew/6"   // partitions and a position in the change stream -> the changes since, and a lease
+	protoWatermark = "replica/watermark" // a time -> the work since then, and the changes that the caller lacks
+	protoFill      = "replica/fill/6"    // reads of any kind -> their results, and the changes that the caller lacks
+	protoDeliver   = "replica/deliver/6" // changes that a write waits for -> nothing, when they are applied
+	protoFlush     = "replica/flush/4"   // row groups -> nothing, when no cache serves their old rows
+	protoRestore   = "replica/restore"   // rows of a backup
 
 	protoFlushAfter = "replica/flush/6" // as protoFlush, once the receiver has applied a write
 )

@@ -103,7 +103,7 @@ func (s *Store) cover(ctx context.Context, place *placement, missing []bool, fai
 		}
 		node := s.cfg.Self
 		if failed[node] || !s.serves(p) {
-			node = place.firstOwner(p, order, func(owner p2p.NodeID) bool { return !failed[owner] })
+			node = place.firstOwner(p, order, func(owner p2p.NodeID) bool { return !failed[owner] && !s.isLost(owner) })
 		}
 		if node == "" {
 			continue

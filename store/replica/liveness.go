@@ -27,12 +27,21 @@ const steadyAfter = 10 * time.Second
 // Steady reports whether all members are reachable, and neither reachability nor the ring has
 // changed within steadyAfter.
 func (s *Store) Steady() bool {
-	place := s.placement.Load()
-	if place == nil || time.Since(s.started)-time.Duration(s.topologyChanged.Load()) < steadyAfter {
-		return false
-	}
-	return !slices.ContainsFunc(place.ring.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && !s.alive(m.Node) })
+	return time.Since(s.started)-time.Duration(s.topologyChanged.Load()) >= steadyAfter && s.reachesAll()
 }
+
+func (s *Store) reachesAll() bool {
+	place := s.placement.Load()
+	return place != nil && !slices.ContainsFunc(place.ring.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && !s.alive(m.Node) })
+}
+
+// StableFor returns the time since the ring or the reachability of a member last changed.
+func (s *Store) StableFor() time.Duration {
+	return time.Since(s.started) - time.Duration(max(s.topologyChanged.Load(), s.peerLost.Load()))
+}
+
+// FailureIsFresh reports whether the failure that a read has met was just noticed, or is not noticed yet.
+func (s *Store) FailureIsFresh() bool { return s.StableFor() < retryTime || s.reachesAll() }
 
 func (s *Store) noteTopologyChange() { s.topologyChanged.Store(int64(time.Since(s.started))) }
 
@@ -40,6 +49,9 @@ func (s *Store) noteTopologyChange() { s.topologyChanged.Store(int64(time.Since(
 func (s *Store) alive(id p2p.NodeID) bool {
 	return id == s.cfg.Self || s.links.Reachable(id) && (!fault.SkipRelay.IsOn() || s.links.Via(id) == "")
 }
+
+// isLost reports whether a node has been unreachable for long enough that a request should not wait for it.
+func (s *Store) isLost(id p2p.NodeID) bool { return !s.alive(id) && s.StableFor() > retryTime }
 
 // linked reports whether a node can be reached without a relay. Client reads prefer such owners:
 // this node can relay between any two of them, so they all have the same writes within seconds.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/store/watermark"
 )
 
 const (
@@ -27,8 +28,9 @@ const (
 type delivery struct {
 	set     *ownerSet
 	batch   batch
-	size    int     // in bytes: an estimate while open, then the size of message
-	urgency urgency // of its most urgent write
+	size    int             // in bytes: an estimate while open, then the size of message
+	urgency urgency         // of its most urgent write
+	span    *watermark.Span // set before it is sealed, and ended when it is dropped
 
 	message []byte        // nil while open
 	sent    time.Time     // when it was sealed
@@ -239,6 +241,7 @@ func (o *outbox) dropLocked(d *delivery) {
 		return
 	}
 	delete(o.pending, d.batch.number)
+	d.span.End()
 	o.bytes -= d.size
 	o.signalFreed()
 }
@@ -361,7 +364,7 @@ func (o *outbox) hasRoom() bool {
 // replicate passes the writes that this node coordinated to the senders, as one batch per owner set,
 // or to runThrottled if they have to wait. It sets their deliveries before the writers are
 // notified that they are durable.
-func (s *Store) replicate(group []work) {
+func (s *Store) replicate(group []work, span *watermark.Span) {
 	place := s.placement.Load()
 	start := func() batch { return batch{coordinator: s.cfg.Self, ring: place.ring.Digest()} }
 	var fresh []*delivery
@@ -377,7 +380,7 @@ func (s *Store) replicate(group []work) {
 		d, isNew := s.outbox.add(set, l, start)
 		l.delivery = d
 		if isNew {
-			fresh = append(fresh, d)
+			d.span, fresh = span.Share(), append(fresh, d)
 		}
 	}
 	for _, d := range fresh {

@@ -19,6 +19,7 @@ const (
 // heartbeat records when the process was last seen to run.
 type heartbeat struct {
 	last     atomic.Int64 // relative to the start of the store
+	resumed  atomic.Int64 // likewise, resumeTime after the last pause
 	resuming sync.Mutex
 }
 
@@ -42,6 +43,7 @@ func (s *Store) checkPause() {
 
 // resume stops reads from all copies that other owners may have changed during a pause.
 func (s *Store) resume(pause time.Duration) {
+	s.heartbeat.resumed.Store(int64(time.Since(s.started) + resumeTime))
 	place := s.placement.Load()
 	if place == nil {
 		return

@@ -26,7 +26,11 @@ func (s *Store) fetchQuorum(ctx context.Context, p store.Partition, everyone boo
 	defer cancel()
 	results := make(chan vectorResult, len(owners)) // at most one pending result per owner
 	for _, peer := range owners {                   // all at once, so that one that hangs delays no other
-		s.queryVector(peer, vectorQuery{p, results})
+		if s.isLost(peer) {
+			results <- vectorResult{err: p2p.ErrUnreachable}
+		} else {
+			s.queryVector(peer, vectorQuery{p, results})
+		}
 	}
 	needed, heard := (len(owners)+1)/2, 0
 	for open := len(owners); everyone && open > 0 || !everyone && needed > 0 && needed <= open; {

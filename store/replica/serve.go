@@ -10,12 +10,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/crdt"
-	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/memo"
 	"grapevine/store/replica/internal/wire"
-	"grapevine/store/transact"
 )
 
 // readRequest is a read on behalf of another node. At most one of Keys, Range, Index and
@@ -308,82 +306,6 @@ func (s *Store) scanPages(ctx context.Context, node p2p.NodeID, after string, li
 			return all, nil
 		}
 	}
-}
-
-// writeRequest is a client's write for the receiver to coordinate.
-type writeRequest struct {
-	Write      store.Write  `cbor:"1,keyasint"`
-	Demand     wire.Demand  `cbor:"2,keyasint"`
-	Durability int          `cbor:"3,keyasint"`
-	ID         string       `cbor:"4,keyasint,omitempty"`
-	Checks     []wire.Check `cbor:"5,keyasint,omitempty"`
-}
-
-type writeReply struct {
-	Partition store.Partition `cbor:"1,keyasint"`
-	Dot       []byte          `cbor:"2,keyasint"`
-	Copies    int             `cbor:"3,keyasint"`
-	TooFew    bool            `cbor:"4,keyasint"` // store.ErrDurability
-	Exists    bool            `cbor:"5,keyasint"` // store.ErrExists
-	Flushed   bool            `cbor:"6,keyasint,omitempty"`
-}
-
-func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeRequest) (reply writeReply, err error) {
-	if len(request.ID) > store.MaxRequestID {
-		return writeReply{}, wire.ErrMalformed
-	}
-	defer func(began time.Time) { s.traceServed(ctx, "write", request.ID, from, began, err) }(time.Now())
-	p, size, err := s.checkWrite(request.Write)
-	if err != nil {
-		return writeReply{}, err
-	}
-	checks := make([]transact.Check, len(request.Checks))
-	for i, c := range request.Checks {
-		checks[i] = transact.Check{Read: store.Read{Kind: c.Kind, Range: c.Span.Range()}, Digest: c.Digest}
-		if c.Kind > store.ReadCount || s.partitionOf(c.Span.Slot) != p || c.Span.Limit < 1 {
-			return writeReply{}, wire.ErrMalformed
-		}
-	}
-	receipt, err := s.writeHere(ctx, p, request.Write, checks, size, request.Demand, request.Durability)
-	reply = writeReply{
-		Partition: p, Dot: causal.AppendDot(nil, receipt.Dot), Copies: receipt.Copies, Flushed: receipt.Flushed,
-		TooFew: errors.Is(err, store.ErrDurability), Exists: errors.Is(err, store.ErrExists),
-	}
-	if reply.TooFew || reply.Exists {
-		err = nil
-	}
-	return reply, err
-}
-
-func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write, checks []transact.Check, d wire.Demand, durability int) (store.Receipt, error) {
-	var reply writeReply
-	request := writeRequest{Write: w, Demand: d, Durability: durability, ID: store.RequestOf(ctx).Name()}
-	for _, c := range checks {
-		request.Checks = append(request.Checks, wire.Check{Kind: c.Kind, Span: wire.SpanOf(c.Range), Digest: c.Digest})
-	}
-	ctx, cancel := context.WithTimeout(ctx, writeAttempt)
-	defer cancel()
-	if err := s.call(ctx, node, protoWrite, request, &reply); err != nil {
-		unsent := errors.Is(err, p2p.ErrUnreachable) && !errors.Is(err, p2p.ErrLost) // also if connecting took too long
-		if !unsent && (interrupted(err) || errors.Is(err, context.DeadlineExceeded)) {
-			// No other owner may be tried: the row could get two births, and a removal
-			// that saw only one would leave the other.
-			err = store.ErrUncertain
-		}
-		return store.Receipt{}, err
-	}
-	dot, _, err := causal.ConsumeDot(reply.Dot)
-	if err != nil {
-		return store.Receipt{}, err
-	}
-	receipt := store.Receipt{Partition: reply.Partition, Dot: dot, Copies: reply.Copies, Flushed: reply.Flushed}
-	switch {
-	case reply.TooFew:
-		return receipt, store.ErrDurability
-	case reply.Exists:
-		return receipt, store.ErrExists
-	}
-	return receipt, nil
 }
 
 // traceServed logs a request served for a peer, with the id of the client's request.

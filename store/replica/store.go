@@ -24,6 +24,7 @@ import (
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 	"grapevine/store/rowcache"
+	"grapevine/store/watermark"
 )
 
 // Config configures a Store. All fields without a stated default are required.
@@ -89,7 +90,7 @@ type Config struct {
 	KeepChanges uint64
 	// SyncEvery is the mean time between rounds of anti-entropy; default 1 s.
 	SyncEvery time.Duration
-	Now       func() time.Time      // wall clock, used only for timestamps; default time.Now
+	Now       func() time.Time      // the time that the nodes agree on; default time.Now
 	Log       *slog.Logger          // default slog.Default
 	Metrics   prometheus.Registerer // default: not registered
 }
@@ -126,6 +127,7 @@ type Store struct {
 	cache      *rowcache.Cache
 	subscriber *stream.Subscriber
 	publisher  *stream.Publisher
+	watermarks *watermark.Watermarks
 	record     stream.Record // scratch memory of the applier
 
 	placement  atomic.Pointer[placement] // nil before this node has joined
@@ -150,6 +152,7 @@ type Store struct {
 	heartbeat     heartbeat
 
 	topologyChanged atomic.Int64  // time from the start to the last change of the ring or of reachability
+	peerLost        atomic.Int64  // time from the start to when a member last became unreachable
 	livenessChanges atomic.Uint64 // how often a member has become reachable or unreachable
 	lastLocal       atomic.Int64  // time from the start to the last client write coordinated here
 	applied         broadcast     // dots were applied
@@ -174,7 +177,7 @@ func Open(cfg Config) (*Store, error) {
 		room: semaphore.NewWeighted(queueBytes), throttled: make(chan *delivery, 16),
 		acks: acks{}, senders: newSenders(),
 		newerWarning: rate.Sometimes{Interval: newerWarningInterval}, vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
-		kicks: make(chan kick, 64),
+		kicks: make(chan kick, 64), watermarks: watermark.New(cfg.Now),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	if err := s.loadIdentity(); err != nil {
@@ -202,7 +205,7 @@ func Open(cfg Config) (*Store, error) {
 		_ = s.Close() // keep the first error
 		return nil, fmt.Errorf("replica: %w", err)
 	}
-	for _, run := range []func(){s.runApplier, s.runThrottled, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runMaintenance, s.runHeartbeat} {
+	for _, run := range []func(){s.runApplier, s.runThrottled, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runMaintenance, s.runHeartbeat, s.runWatermarks} {
 		s.done.Go(run)
 	}
 	return s, nil
@@ -276,6 +279,7 @@ func (s *Store) register() {
 	handle(s, protoLookup, unlessDraining(s, s.handleLookup))
 	handle(s, protoRenew, unlessDraining(s, s.publisher.HandleRenew))
 	handle(s, protoFill, unlessDraining(s, s.handleFill))
+	handle(s, protoWatermark, s.handleWatermark)
 	handle(s, protoDeliver, s.subscriber.HandleDeliver)
 	handle(s, protoFlush, s.publisher.HandleFlush)
 	handle(s, protoFlushAfter, s.handleFlushAfter)

@@ -69,6 +69,9 @@ func (s *Store) runWatch() {
 			if was != is {
 				s.livenessChanges.Add(1)
 			}
+			if was && !is {
+				s.peerLost.Store(int64(time.Since(s.started)))
+			}
 			if relayed[m.Node] = isRelayed; !is {
 				delete(relayed, m.Node)
 			}

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"time"
 
 	"grapevine/crdt/causal"
 	"grapevine/store"
@@ -17,6 +18,7 @@ type localWrite struct {
 	checks       []transact.Check // the reads of its transaction
 	restore      *backup.Step     // rows of a backup, instead of write
 	bytes        int64
+	until        time.Time // the end of its lease, if it has one
 	urgency      urgency
 	asHint       bool          // this node does not own the partition
 	lacksSession bool          // and lacks writes of the client's session
@@ -46,7 +48,7 @@ func (w *localWrite) add(eb *engineBatch) error {
 	w.delta, w.err = w.change(eb)
 	switch {
 	case errors.Is(w.err, store.ErrExists), errors.Is(w.err, store.ErrNotFound), errors.Is(w.err, store.ErrConflict),
-		errors.Is(w.err, store.ErrUnavailable), errors.Is(w.err, wire.ErrNotServing):
+		errors.Is(w.err, store.ErrUnavailable), errors.Is(w.err, wire.ErrNotServing), errors.Is(w.err, errExpired):
 		return nil
 	case w.err == nil && w.asHint:
 		eb.record(w.partition).hinted += w.bytes

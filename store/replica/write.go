@@ -66,7 +66,9 @@ func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, che
 			preferLocal: !d.Coordinator && (request == nil || s.Current(ctx, w.Mutations[0].Key.Slot) && s.cfg.Router.WritesHere()),
 			untimed:     durability != store.Default, // the time until there are enough copies says little about the coordinator
 			local: func(ctx context.Context) (store.Receipt, error) {
-				return s.writeHere(ctx, p, w, checks, size, d, durability)
+				return withLease(ctx, func(until time.Time, _ time.Duration) (store.Receipt, error) {
+					return s.writeHere(ctx, p, w, checks, size, d, durability, until)
+				})
 			},
 			remote: func(ctx context.Context, node p2p.NodeID) (store.Receipt, error) {
 				return s.writeRemote(ctx, node, w, checks, d, durability)
@@ -75,7 +77,9 @@ func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, che
 	}
 	// A hint holder does not have the rows to validate a transaction.
 	if errors.Is(err, errNoOwnerReachable) && len(checks) == 0 && !s.placement.Load().own[p] && !s.membership.Leaving() && !s.cfg.Edge {
-		receipt, err = s.asHint(ctx, p, w, size, d, durability)
+		receipt, err = withLease(ctx, func(until time.Time, _ time.Duration) (store.Receipt, error) {
+			return s.asHint(ctx, p, w, size, d, durability, until)
+		})
 	}
 	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
 		request.Record(receipt)
@@ -145,8 +149,8 @@ func repeats(ms []store.Mutation) bool {
 	return false
 }
 
-// writeHere coordinates a write.
-func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int, d wire.Demand, durability int) (store.Receipt, error) {
+// writeHere coordinates a write, unless its lease ends first.
+func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int, d wire.Demand, durability int, until time.Time) (store.Receipt, error) {
 	if !s.placement.Load().own[p] {
 		return store.Receipt{}, wire.ErrNotServing
 	}
@@ -165,10 +169,10 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 	}
 	s.lastLocal.Store(int64(time.Since(s.started)))
 	wanted := s.wantedCopies(durability)
-	local, err := s.commitHere(ctx, p, w, checks, size, wanted)
+	local, err := s.commitHere(ctx, p, w, checks, size, wanted, until)
 	// The row may have been acknowledged by other owners, and still be on its way here.
 	if err == nil && errors.Is(local.err, store.ErrNotFound) && s.fetchQuorum(ctx, p, false) == nil {
-		local, err = s.commitHere(ctx, p, w, checks, size, wanted)
+		local, err = s.commitHere(ctx, p, w, checks, size, wanted, until)
 	}
 	if err != nil {
 		return store.Receipt{}, err
@@ -194,9 +198,9 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 
 // commitHere hands a write to the applier, and waits for the result. Once queued, the write happens even
 // if its client gives up.
-func (s *Store) commitHere(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size, copies int) (*localWrite, error) {
+func (s *Store) commitHere(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size, copies int, until time.Time) (*localWrite, error) {
 	local := newLocalWrite(p, w, size)
-	if local.checks = checks; copies <= 2 {
+	if local.checks, local.until = checks, until; copies <= 2 {
 		local.urgency = onePeer
 	}
 	if err := s.submit(ctx, local); err != nil {

@@ -25,6 +25,12 @@ type Part struct {
 
 func (p Part) end() uint64 { return p.From + uint64(len(p.Records)) }
 
+// Position is how far a subscriber has applied a log. The zero value is for none.
+type Position struct {
+	_         struct{} `cbor:",toarray"`
+	Log, Next uint64
+}
+
 // Batch is a Part that reached the end of the log at some time.
 type Batch struct {
 	_     struct{} `cbor:",toarray"`

@@ -163,6 +163,13 @@ func (pub *Publisher) after(log, position uint64) Part {
 	return pub.since(position)
 }
 
+// After returns what a subscriber at a position lacks.
+func (pub *Publisher) After(at Position) Part {
+	pub.mu.Lock()
+	defer pub.mu.Unlock()
+	return pub.after(at.Log, at.Next)
+}
+
 // run publishes batches until the log has no more. Subscribers recover a lost one by a renewal.
 func (pub *Publisher) run(ctx context.Context) {
 	for more := true; more && pub.awaitTurn(ctx); {

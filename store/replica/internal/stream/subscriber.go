@@ -180,6 +180,14 @@ func (s *Subscriber) Follows(node p2p.NodeID) bool {
 	return from != nil && from.log.Load() != 0
 }
 
+// Position returns how far this node has applied the log of a peer.
+func (s *Subscriber) Position(node p2p.NodeID) (at Position) {
+	if from := s.source(node); from != nil {
+		at.Log, at.Next = from.log.Load(), from.next.Load()
+	}
+	return at
+}
+
 // isSource reports whether from is the source of a slot's partition.
 func (s *Subscriber) isSource(from *source, slot store.Slot) bool {
 	return s.subscriptions[s.cluster.Ring().PartitionOf(slot)].from.Load() == from

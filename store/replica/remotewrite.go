@@ -1,0 +1,119 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
+	"grapevine/store/transact"
+)
+
+// writeRequest is a client's write for the receiver to coordinate.
+type writeRequest struct {
+	Write      store.Write  `cbor:"1,keyasint"`
+	Demand     wire.Demand  `cbor:"2,keyasint"`
+	Durability int          `cbor:"3,keyasint"`
+	ID         string       `cbor:"4,keyasint,omitempty"`
+	Checks     []wire.Check `cbor:"5,keyasint,omitempty"`
+	Until      int64        `cbor:"6,keyasint,omitempty"` // the end of its lease, in Unix microseconds
+}
+
+type writeReply struct {
+	Partition store.Partition `cbor:"1,keyasint"`
+	Dot       []byte          `cbor:"2,keyasint"`
+	Copies    int             `cbor:"3,keyasint"`
+	TooFew    bool            `cbor:"4,keyasint"` // store.ErrDurability
+	Exists    bool            `cbor:"5,keyasint"` // store.ErrExists
+	Flushed   bool            `cbor:"6,keyasint,omitempty"`
+	ExpiredAt int64           `cbor:"7,keyasint,omitempty"` // the coordinator's time, if the lease had ended
+}
+
+func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeRequest) (reply writeReply, err error) {
+	if len(request.ID) > store.MaxRequestID {
+		return writeReply{}, wire.ErrMalformed
+	}
+	defer func(began time.Time) { s.traceServed(ctx, "write", request.ID, from, began, err) }(time.Now())
+	p, size, err := s.checkWrite(request.Write)
+	if err != nil {
+		return writeReply{}, err
+	}
+	checks := make([]transact.Check, len(request.Checks))
+	for i, c := range request.Checks {
+		checks[i] = transact.Check{Read: store.Read{Kind: c.Kind, Range: c.Span.Range()}, Digest: c.Digest}
+		if c.Kind > store.ReadCount || s.partitionOf(c.Span.Slot) != p || c.Span.Limit < 1 {
+			return writeReply{}, wire.ErrMalformed
+		}
+	}
+	var until time.Time
+	if request.Until != 0 {
+		until = time.Now().Add(time.UnixMicro(request.Until).Sub(s.cfg.Now()))
+	}
+	receipt, err := s.writeHere(ctx, p, request.Write, checks, size, request.Demand, request.Durability, until)
+	if errors.Is(err, errExpired) {
+		return writeReply{ExpiredAt: s.cfg.Now().UnixMicro()}, nil
+	}
+	reply = writeReply{
+		Partition: p, Dot: causal.AppendDot(nil, receipt.Dot), Copies: receipt.Copies, Flushed: receipt.Flushed,
+		TooFew: errors.Is(err, store.ErrDurability), Exists: errors.Is(err, store.ErrExists),
+	}
+	if reply.TooFew || reply.Exists {
+		err = nil
+	}
+	return reply, err
+}
+
+func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write, checks []transact.Check, d wire.Demand, durability int) (store.Receipt, error) {
+	request := writeRequest{Write: w, Demand: d, Durability: durability, ID: store.RequestOf(ctx).Name()}
+	for _, c := range checks {
+		request.Checks = append(request.Checks, wire.Check{Kind: c.Kind, Span: wire.SpanOf(c.Range), Digest: c.Digest})
+	}
+	var ahead time.Duration // at least, of the coordinator's clock
+	return withLease(ctx, func(until time.Time, length time.Duration) (store.Receipt, error) {
+		if length > 0 {
+			until = cmp.Or(until, time.Now().Add(length))
+			request.Until = s.cfg.Now().Add(time.Until(until) + ahead).UnixMicro()
+		}
+		var reply writeReply
+		receipt, err := s.sendWrite(ctx, node, request, &reply)
+		if errors.Is(err, errExpired) {
+			ahead = max(time.UnixMicro(reply.ExpiredAt).Sub(s.cfg.Now()), 0)
+		} else if errors.Is(err, store.ErrUncertain) && length > 0 {
+			sleep(s.ctx, time.Until(until)) // the client must not learn of the failure while the write can still happen
+		}
+		return receipt, err
+	})
+}
+
+func (s *Store) sendWrite(ctx context.Context, node p2p.NodeID, request writeRequest, reply *writeReply) (store.Receipt, error) {
+	ctx, cancel := context.WithTimeout(ctx, writeAttempt)
+	defer cancel()
+	if err := s.call(ctx, node, protoWrite, request, reply); err != nil {
+		unsent := errors.Is(err, p2p.ErrUnreachable) && !errors.Is(err, p2p.ErrLost) // also if connecting took too long
+		if !unsent && (interrupted(err) || errors.Is(err, context.DeadlineExceeded)) {
+			// No other owner may be tried: the row could get two births, and a removal
+			// that saw only one would leave the other.
+			err = store.ErrUncertain
+		}
+		return store.Receipt{}, err
+	}
+	if reply.ExpiredAt != 0 {
+		return store.Receipt{}, errExpired
+	}
+	dot, _, err := causal.ConsumeDot(reply.Dot)
+	if err != nil {
+		return store.Receipt{}, err
+	}
+	receipt := store.Receipt{Partition: reply.Partition, Dot: dot, Copies: reply.Copies, Flushed: reply.Flushed}
+	switch {
+	case reply.TooFew:
+		return receipt, store.ErrDurability
+	case reply.Exists:
+		return receipt, store.ErrExists
+	}
+	return receipt, nil
+}

@@ -1,0 +1,176 @@
+// Package watermark finds the time below which no more items will appear in a list, so that an app that polls by ID
+// misses none. Each node records when its work on new items begins and ends, and a reader's node combines those
+// records. DESIGN.md has the argument.
+package watermark
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// Stage is a step on the way of an item into its list. Each begins before the one that causes it has ended.
+type Stage uint8
+
+// The stages.
+const (
+	Writing     Stage = iota // from choosing an ID until its write has returned
+	Replicating              // from a commit's timestamp until all reachable owners have it
+	Deriving                 // from a commit until fan-out has written its consequences
+	Closing                  // like Writing, for the end of a poll, which causes only notifications
+	stages
+)
+
+const (
+	// Horizon is the longest that work holds a watermark back.
+	Horizon = 10 * time.Second
+	// resolution is the time within which work that begins shares a Span.
+	resolution = 5 * time.Millisecond
+)
+
+// Tracker records a node's work within the Horizon. It is safe for concurrent use. A nil Tracker records nothing.
+type Tracker struct {
+	now func() time.Time
+
+	mu     sync.Mutex
+	spans  [stages][]*Span // by start
+	unread *Span           // of the commits that fan-out has not read
+}
+
+// NewTracker returns a Tracker for the clock that IDs are made from.
+func NewTracker(now func() time.Time) *Tracker { return &Tracker{now: now} }
+
+// Span is work in progress. A nil Span is valid.
+type Span struct {
+	tracker      *Tracker
+	began, ended time.Time // monotonic
+	open         int
+}
+
+// Begin records the start of some work. The caller must call End once.
+func (t *Tracker) Begin(stage Stage) *Span {
+	if t == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.begin(stage)
+}
+
+func (t *Tracker) begin(stage Stage) *Span {
+	now, all := time.Now(), t.spans[stage]
+	if len(all) == 0 || now.Sub(all[len(all)-1].began) > resolution {
+		all = append(all, &Span{tracker: t, began: now})
+		for now.Sub(all[0].began) > Horizon {
+			all = all[1:]
+		}
+		t.spans[stage] = all
+	}
+	all[len(all)-1].open++
+	return all[len(all)-1]
+}
+
+// Logged begins Deriving for a commit that has just entered the change log.
+func (t *Tracker) Logged() {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.unread == nil {
+		t.unread = t.begin(Deriving)
+	}
+}
+
+// TakeLogged is like Begin for fan-out, before it reads the log. The Span began with the first commit since the last call.
+func (t *Tracker) TakeLogged() (s *Span) {
+	if t == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if s, t.unread = t.unread, nil; s == nil {
+		s = t.begin(Deriving)
+	}
+	return s
+}
+
+// Share returns a Span for a part of the work, which may end later.
+func (s *Span) Share() *Span {
+	if s != nil {
+		s.tracker.mu.Lock()
+		defer s.tracker.mu.Unlock()
+		s.open++
+	}
+	return s
+}
+
+// End records the end of the work.
+func (s *Span) End() {
+	if s != nil {
+		s.tracker.mu.Lock()
+		defer s.tracker.mu.Unlock()
+		s.open, s.ended = s.open-1, time.Now()
+	}
+}
+
+// Report is a node's recent work, in Unix microseconds.
+type Report struct {
+	_     struct{} `cbor:",toarray"`
+	At    int64
+	Spans [stages][]period
+}
+
+// period is a Span, as the microseconds before Report.At. Ended is negative while it is open.
+type period struct {
+	_            struct{} `cbor:",toarray"`
+	Began, Ended int64
+}
+
+// Report returns the work that had not ended at a time, in Unix microseconds.
+func (t *Tracker) Report(since int64) Report {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r, now := Report{At: t.now().UnixMicro()}, time.Now()
+	for stage, all := range t.spans {
+		outlasts := max(r.At-since, 0) // a Span that ends within an earlier one says nothing new
+		for _, s := range all {
+			p := period{Began: now.Sub(s.began).Microseconds() + 2, Ended: now.Sub(s.ended).Microseconds()} // both it and At are rounded
+			if s.open > 0 {
+				p.Ended = -1
+			}
+			if p.Ended < outlasts && p.Began <= Horizon.Microseconds() {
+				r.Spans[stage], outlasts = append(r.Spans[stage], p), p.Ended
+			}
+		}
+	}
+	return r
+}
+
+// doneBy returns a time such that, on all nodes, the work of a stage that began earlier had ended at another.
+func doneBy(reports []Report, stage Stage, at int64) int64 {
+	earliest := at
+	for _, r := range reports {
+		if i := slices.IndexFunc(r.Spans[stage], func(p period) bool { return r.At-p.Ended > at }); i >= 0 {
+			earliest = min(earliest, r.At-r.Spans[stage][i].Began)
+		}
+	}
+	return earliest
+}
+
+// combine returns the watermarks that follow from the reports of all nodes. It follows an item's way backwards.
+func combine(reports []Report) (marks [depths]int64) {
+	at := reports[0].At
+	for _, r := range reports {
+		at = min(at, r.At)
+	}
+	for depth := range marks {
+		at = doneBy(reports, Replicating, at)
+		marks[depth] = doneBy(reports, Writing, at)
+		if Depth(depth) == Notifications {
+			marks[depth] = min(marks[depth], doneBy(reports, Closing, at))
+		}
+		at = doneBy(reports, Deriving, at)
+	}
+	return marks
+}
