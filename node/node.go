@@ -194,6 +194,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	postService = posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
 		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, HandleDomain: func() string { return n.foreign.Known().HandleDomain },
+		Watermarks: n.store.Watermarks(), PartitionOf: (*liveRing)(n).PartitionOf,
 	})
 	timelines := n.startTimelines(postService)
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
@@ -209,7 +210,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	})
 	inbox := notify.New(notify.Config{
 		Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen,
-		HasFederated: rules.HasFederated, Now: n.deps.Now,
+		HasFederated: rules.HasFederated, Now: n.deps.Now, Watermarks: n.store.Watermarks(),
 	})
 	listService := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.startMedia(metrics, rules)
@@ -238,6 +239,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Users: n.foreign.Accepting(accounts), IsOperatorToken: n.secrets.IsOperatorToken, MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
 		Cluster: &gateway.Cluster{
 			Transport: n.deps.Transport, Homes: homes, Draining: n.draining.Load, CacheFull: n.store.CacheFull,
+			Now: n.deps.Now, AwaitResumed: n.store.AwaitResumed,
 			AccountOf: func(token string) string { return accounts.AccountOf(n.foreign.KnownToken(token)) },
 			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
 			PublicAddresses: n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0,
@@ -256,7 +258,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	trending, counter := n.startTrends(metrics, postService)
 	n.startRestoring(accounts, relations)
 	n.startOperator(metrics, accounts, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
-	conversationService := conversations.New(n.store, postService, accounts)
+	conversationService := conversations.New(n.store, postService, accounts, n.store.Watermarks())
 	insightService, census := n.startInsights()
 	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Secrets: n.secrets, Now: n.deps.Now})
 	restorer := n.backups()
@@ -322,7 +324,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Users:         accounts, Graph: relations, Posts: postService, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: listService,
 		Notifications: inbox, Search: searchService, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: scheduler,
 		Filters: filterService, Conversations: conversationService, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
-		Cache: n.cache, Signer: signer, Foreign: n.foreign,
+		Cache: n.cache, Signer: signer, Foreign: n.foreign, FailureIsFresh: n.store.FailureIsFresh,
 	})
 	n.handler = activitypub.New(gw, n.federation, takeovers.IsEmpty).Before(site.Before(apps.Before(v1)))
 	n.parts.add("forwarded requests", gw.AcceptForwarded(n.handler))
@@ -420,6 +422,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Steady:      n.store.Steady,
 		Current:     n.store.Current,
 		Gather:      true,
+		Work:        n.store.Watermarks().Tracker,
 		Rules: rules.New(rules.Config{
 			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, WantedCard: n.wantedCard(), HasRelays: n.policy.HasRelays, Now: n.deps.Now,
 			HasFederated: func(ctx context.Context) (bool, error) {
@@ -467,6 +470,9 @@ func (n *Node) Record(ctx context.Context) { n.operator.Record(ctx) }
 
 // Active reports whether the node is a full member of the ring and has caught up.
 func (n *Node) Active() bool { return n.store.Active() }
+
+// Clock returns the node's source of time.
+func (n *Node) Clock() *clock.Clock { return n.clock }
 
 // Cache returns the cache of values that are computed from rows.
 func (n *Node) Cache() *memo.Cache { return n.cache }

@@ -286,7 +286,7 @@ func (x examination) clocks() (found []client.Finding) {
 		}
 		what := fmt.Sprintf("the clock of node %s is %s %s the others", short(id), formatSkew(offset), way)
 		if math.Abs(offset) > maxClockAhead {
-			what += ", more than the 60 s that nodes tolerate: a newer change can lose to an older one"
+			what += ", more than the 60 s that nodes tolerate, so it does not serve"
 		}
 		found = append(found, client.Finding{What: what, Do: "synchronize the clock with `timedatectl set-ntp true` or chrony; check it with `chronyc tracking`"})
 	}

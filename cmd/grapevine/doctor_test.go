@@ -170,7 +170,7 @@ func TestDoctorDiagnosesRunningCluster(t *testing.T) {
 		},
 		"a clock is behind, beyond what nodes follow": {
 			born: [3]nodeFaults{2: {ahead: -90 * time.Second}},
-			want: []string{"clocks: the clock of node node-c is 1m"},
+			want: []string{"status: node node-c", "clocks: the clock of node node-c is 1m"},
 		},
 		"a disk is nearly full": {
 			born: [3]nodeFaults{1: {free: 1 << 30}},

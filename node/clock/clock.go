@@ -201,7 +201,7 @@ func (c *Clock) readSystem() (jumped bool) {
 	if s.system = system; !s.isOff() {
 		s.ignoreUntil = 0
 	} else if jump > MaxSkew && s.trust != doubted {
-		s.ignoreUntil = after + JumpDelay
+		s.ignoreUntil, s.outvoted = after+JumpDelay, false // the others may have jumped too
 	}
 	c.state.Store(&s)
 	return jump > minJump

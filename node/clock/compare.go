@@ -27,6 +27,7 @@ type reading struct {
 	Vote   int64         `cbor:"2,keyasint"` // its system clock, or Time while that is ignored
 	Trust  trust         `cbor:"3,keyasint"`
 	Uptime time.Duration `cbor:"4,keyasint"`
+	IsOff  bool          `cbor:"5,keyasint"` // its system clock is wrong, or has jumped
 }
 
 func (s *state) vote(uptime time.Duration) time.Time {
@@ -44,7 +45,7 @@ func (c *Clock) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte,
 		}
 	}
 	s, up := c.state.Load(), c.uptime()
-	return cbor.Marshal(reading{s.origin.Add(up).UnixMicro(), s.vote(up).Add(up).UnixMicro(), s.trust, up})
+	return cbor.Marshal(reading{s.origin.Add(up).UnixMicro(), s.vote(up).Add(up).UnixMicro(), s.trust, up, c.cfg.System().Sub(c.Now()).Abs() > MaxSkew})
 }
 
 // interval bounds what a clock showed when this node started. It is as wide as the round trip that measured it.
@@ -69,6 +70,7 @@ type sample struct {
 	time, vote interval
 	trust      trust
 	older      time.Duration // by how much it started before this node
+	isOff      bool
 }
 
 // rank orders nodes by whose time the others follow: the most trusted, and then the oldest.
@@ -109,7 +111,7 @@ func (c *Clock) ask(ctx context.Context, nodes []p2p.NodeID, announce bool) []sa
 				return interval{time.UnixMicro(at).Add(-received), time.UnixMicro(at + 1).Add(-sent)}
 			}
 			if r := (reading{}); err == nil && cbor.Unmarshal(reply, &r) == nil {
-				all[i] = sample{node, bounds(r.Time), bounds(r.Vote), r.Trust, r.Uptime - received}
+				all[i] = sample{node, bounds(r.Time), bounds(r.Vote), r.Trust, r.Uptime - received, r.IsOff}
 			}
 		})
 	}
@@ -135,7 +137,8 @@ func (c *Clock) compare(ctx context.Context, nodes int, announce bool) (changed 
 	} else {
 		s.slewUntil = 0
 	}
-	s.origin, s.outvoted = origin, 2*agreeing(peers, origin) > len(peers)
+	sound := slices.DeleteFunc(slices.Clone(peers), func(p sample) bool { return p.isOff })
+	s.origin, s.outvoted = origin, 2*agreeing(sound, origin) > len(peers)
 	switch {
 	case agreeing(all, origin) >= max(majority, 2):
 		s.trust = confirmed

@@ -236,7 +236,7 @@ func TestMediaOfAMembersOnlyCommunityNeedsASignatureOrAToken(t *testing.T) {
 			w.T.Errorf("an export has URLs that expire: %s", export)
 		}
 
-		w.Nodes[0].Ahead.Store(int64(48 * time.Hour))
+		w.SkipTime(48 * time.Hour)
 		answers(w, 401, 0, "", signed.URL)
 		answers(w, 200, 0, "", testenv.Must(bob.GetPost(ctx, old.ID)).Media[0].URL)
 	})

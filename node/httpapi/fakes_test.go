@@ -430,7 +430,7 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 	}
 	c.Restoring, c.Takeover, c.AccessList = fakeRestoring{}, fakeTakeover{w}, fakeAccessList{w}
 	c.Emoji, c.Federation = fakeEmoji{w}, fakeFederation{w}
-	c.Publishing = &publishing.Service{Posts: fakePosts{w}, Scheduler: fakeBackground{w}, Moderation: fakeModeration{w}, Channels: fakeNotifications{w}, Media: fakeMedia{w}}
+	c.Publishing = &publishing.Service{Now: time.Now, Posts: fakePosts{w}, Scheduler: fakeBackground{w}, Moderation: fakeModeration{w}, Channels: fakeNotifications{w}, Media: fakeMedia{w}}
 	if change != nil {
 		change(&c)
 	}

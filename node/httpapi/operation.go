@@ -15,6 +15,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // guide is the introduction to the API in the OpenAPI document, in paragraphs.
@@ -185,6 +186,8 @@ func wrapHandler[I, O any](h func(context.Context, *I) (*O, error)) func(context
 	return func(ctx context.Context, in *I) (*O, error) {
 		x := exchangeOf(ctx)
 		if in, ok := any(in).(listInput); ok {
+			reads := store.RequestOf(ctx)
+			reads.Partial = !reads.Writes
 			if err := in.openCursor(x); err != nil {
 				return nil, asProblem(x.Exchange, err)
 			}

@@ -16,6 +16,7 @@ import (
 type rawReply struct {
 	Body []byte
 
+	isPage     bool
 	next, prev string // cursors that complete adds to Body
 }
 
@@ -27,7 +28,7 @@ const objectEnd = "}\n"
 // rawPage returns a page, encoded up to objectEnd and without its cursors.
 func rawPage(body []byte, next, prev string) *rawReply {
 	r := raw(append(body, objectEnd...))
-	r.next, r.prev = next, prev
+	r.isPage, r.next, r.prev = true, next, prev
 	return r
 }
 

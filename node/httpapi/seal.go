@@ -11,6 +11,7 @@ import (
 
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // seals encrypts the positions in lists and streams that clients keep and send back: cursors and
@@ -96,17 +97,24 @@ func (p *usersReply) complete(x *exchange) { sealPage(x, &p.Body.Page) }
 
 func (p *gatheredReply[T]) complete(x *exchange) { sealPage(x, &p.Body.Page) }
 
+// isPartial reports whether the request has left out data that it could not reach.
+func (x *exchange) isPartial() bool { return store.RequestOf(x.Request.Context()).Gaps() > 0 }
+
 func sealPage[T any](x *exchange, p *social.Page[T]) {
+	p.Partial = x.isPartial()
 	p.Next, p.Prev = x.api.seals.seal(p.Next, x.pageOf()), x.api.seals.seal(p.Prev, x.pageOf())
 }
 
 // complete also sets Content-Length, because a chunked reply would cost another write to the
 // connection.
 func (r *rawReply) complete(x *exchange) {
-	if r.next != "" || r.prev != "" {
+	if r.isPage {
 		b, use := r.Body[:len(r.Body)-len(objectEnd)], x.pageOf()
 		b = appendText(b, "next", x.api.seals.seal(r.next, use))
 		b = appendText(b, "prev", x.api.seals.seal(r.prev, use))
+		if x.isPartial() {
+			b = append(b, `,"partial":true`...)
+		}
 		r.Body = append(b, objectEnd...)
 	}
 	x.Header().Set("Content-Type", "application/json")

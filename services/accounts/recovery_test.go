@@ -58,7 +58,7 @@ func TestPasswordResetUsesCodeSentToConfirmedAddress(t *testing.T) {
 		w.Refused(429, "emails")(w.As(simcluster.Visitor, 2).AskForReset(ctx, client.LostPassword{Username: "nobody"}))
 
 		code = testenv.Must(w.As("mia", 0).GiveResetCode(ctx, "@ada", false)).Code
-		w.Nodes[1].Ahead.Store(int64(25 * time.Hour))
+		w.SkipTime(25 * time.Hour)
 		noCode(anybody.ResetPassword(ctx, code, "a third password"))
 	})
 }

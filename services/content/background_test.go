@@ -103,7 +103,7 @@ func TestImageOfScheduledPostIsKeptUntilPublication(t *testing.T) {
 		job := schedulePost(s, 0, ada, "next week", 7*day, kept)
 		s.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/jobs/"+schedulePost(s, 0, ada, "never", 7*day, dropped).ID, nil, nil)
 		for range 7 {
-			s.Nodes[0].Ahead.Add(int64(day))
+			s.SkipTime(day)
 			time.Sleep(5 * time.Second)
 		}
 		awaitJob(s, 0, ada, job.ID, social.JobDone)

@@ -7,6 +7,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // item is a change whose consequences are not known to be written.
@@ -15,6 +16,7 @@ type item struct {
 	seen store.Seen
 	keys []store.Key // only those with consequences
 	read time.Time
+	span *watermark.Span // while it holds the watermarks back
 	// replayed, takenOver and tried mean that the consequences may already be written: by
 	// this node before its restart, by the former leader of the partition, or in part by an
 	// attempt that failed.
@@ -31,6 +33,12 @@ type item struct {
 	due                   time.Time
 	done                  bool
 	duplicate             *item // an earlier log entry for the same write
+}
+
+// endSpan is called with Worker.mu held.
+func (it *item) endSpan() {
+	it.span.End()
+	it.span = nil
 }
 
 // backlog holds the items in log order. The durable cursor stays before the first of
@@ -99,6 +107,7 @@ func (b *backlog) finish(it *item) {
 		return
 	}
 	it.done = true
+	it.endSpan()
 	b.undone--
 	for len(b.items) > 0 && b.items[0].done {
 		b.items[0], b.items = nil, b.items[1:]

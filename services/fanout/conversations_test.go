@@ -14,7 +14,7 @@ import (
 )
 
 func (w *fixture) conversations() *conversations.Service {
-	return conversations.New(w.rows, w.posts, w.users)
+	return conversations.New(w.rows, w.posts, w.users, nil)
 }
 
 // conversationsOf returns a user's conversations, newest first, as "name,name: text" followed by *

@@ -16,6 +16,7 @@ import (
 	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // consumer is the name of the worker's cursor in the change log.
@@ -72,6 +73,8 @@ type Config struct {
 	// Announce notifies the other owners, on a best-effort basis, of the writes whose consequences
 	// are written; they pass these to Done. It must not block. Nil disables announcements.
 	Announce func(done []store.Seen)
+	// Work records the changes in progress, for watermarks. It may be nil.
+	Work *watermark.Tracker
 	// Gather lets a busy worker pause between reads of the log and between rounds of writes, so
 	// that it wakes less often and consequences share writes and messages.
 	Gather bool
@@ -237,6 +240,8 @@ func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint6
 // read reads changes until the end of the log, or until the backlog is full or the log
 // fails. It reports whether there is more to read.
 func (w *Worker) read(ctx context.Context) (more bool) {
+	span := w.cfg.Work.TakeLogged()
+	defer span.End()
 	for ctx.Err() == nil {
 		after, room := w.room()
 		if room <= 0 {
@@ -251,7 +256,7 @@ func (w *Worker) read(ctx context.Context) (more bool) {
 			w.caughtUp()
 			return false
 		}
-		w.accept(ctx, changes)
+		w.accept(ctx, changes, span)
 	}
 	return true
 }

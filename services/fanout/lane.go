@@ -9,6 +9,7 @@ import (
 
 	"grapevine/services/fanout/rules"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // laneID identifies a lane, whose items are processed in order: the consequences of two changes to
@@ -24,6 +25,7 @@ type lane struct {
 	id         laneID
 	queue      []*item
 	backlogged bool // the last call to take left items in the queue
+	failing    bool // its items are being retried
 }
 
 // watch holds the items of a partition that another node, the leader, should process.
@@ -74,7 +76,7 @@ func (w *Worker) caughtUp() {
 
 // accept distributes changes: to this node's lanes if it leads the partition or every owner must
 // process them, and otherwise to the partition's watch.
-func (w *Worker) accept(ctx context.Context, changes []store.Change) {
+func (w *Worker) accept(ctx context.Context, changes []store.Change, span *watermark.Span) {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -87,6 +89,9 @@ func (w *Worker) accept(ctx context.Context, changes []store.Change) {
 		case w.cfg.Hinted(c.Partition):
 			w.backlog.finish(it)
 		case it.everywhere || w.cfg.Leads(c.Partition):
+			if id := laneOf(it); !id.departure && (w.queues[id] == nil || !w.queues[id].failing) {
+				it.span = span.Share()
+			}
 			w.enqueue(ctx, it)
 		case now.Sub(w.backlog.announced.when(it.seen)) < w.cfg.TakeOver/2 && w.cfg.Steady():
 			w.backlog.finish(it) // this node is just busy, and checking would add to its load
@@ -225,7 +230,7 @@ func (w *Worker) take(l *lane) []*item {
 		it.takenOver = it.takenOver || !it.everywhere && w.backlog.announced.has(it.seen)
 		items = append(items, it)
 	}
-	l.queue, l.backlogged = l.queue[n:], n < len(l.queue)
+	l.queue, l.backlogged, l.failing = l.queue[n:], n < len(l.queue), false
 	if len(items) == 0 {
 		delete(w.queues, l.id)
 	}
@@ -239,7 +244,7 @@ func (w *Worker) finish(items []*item) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, it := range items {
-		if it.due.IsZero() {
+		if it.endSpan(); it.due.IsZero() {
 			w.metrics.delay.Observe(now.Sub(it.read).Seconds())
 		}
 		if len(it.tombstones)+len(it.postponed) > 0 {
@@ -288,6 +293,9 @@ func (w *Worker) process(ctx context.Context, items []*item) bool {
 			return w.processEach(ctx, items)
 		}
 		w.metrics.errors.Inc()
+		if pause > firstPause {
+			w.noteFailure(items)
+		}
 		level := slog.LevelDebug
 		if pause >= warnPause {
 			level = slog.LevelWarn
@@ -299,6 +307,19 @@ func (w *Worker) process(ctx context.Context, items []*item) bool {
 			return false
 		case <-time.After(pause):
 		}
+	}
+}
+
+// noteFailure stops a lane that keeps failing from holding the watermarks back, or one unreachable
+// partition would delay everybody's notifications.
+func (w *Worker) noteFailure(items []*item) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if l := w.queues[laneOf(items[0])]; l != nil {
+		l.failing, items = true, slices.Concat(items, l.queue)
+	}
+	for _, it := range items {
+		it.endSpan()
 	}
 }
 

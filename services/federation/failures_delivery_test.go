@@ -136,8 +136,8 @@ func TestADeliveryIsRetriedForTwoDaysAndHonoursRetryAfter(t *testing.T) {
 			t.Errorf("the server that asked for a pause got %q", m.got(busy.Server))
 		}
 		m.within(3*time.Second, busy.Server, "Create Create")
-		for step := 0; m.noWork() != nil && step < 300; step++ { // simulating days takes too long, so the clock jumps
-			m.Nodes[0].Ahead.Add(int64(15 * time.Minute))
+		for step := 0; m.noWork() != nil && step < 100; step++ { // simulating days takes too long, so the clock jumps
+			m.SkipTime(time.Hour)
 			time.Sleep(2 * time.Second)
 		}
 		m.must(m.noWork())
@@ -438,7 +438,7 @@ func TestActivitiesHaveDistinctIDsAfterClocksAreSetBack(t *testing.T) {
 		m.stores(0, zoe, "hello")
 		like, post := "/v1/posts/"+m.postsOf(0, zoe)[0].ID+"/like", "/v1/posts/"+m.Post(0, ada, "first")
 		m.idle()
-		m.Nodes[0].Ahead.Store(int64(-30 * time.Minute))
+		m.SkipTime(-30 * time.Minute)
 		for _, text := range []string{"second", "third"} {
 			m.Expect(http.StatusNoContent, 0, ada, "PUT", like, nil, nil)
 			m.idle()
@@ -458,14 +458,14 @@ func TestActivitiesHaveDistinctIDsAfterClocksAreSetBack(t *testing.T) {
 	})
 }
 
-func TestAClockThatIsAnHourOffDelaysNoActivity(t *testing.T) {
+func TestAClockThatIsOffDelaysNoActivity(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
 		m.federate()
 		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
 		m.followedBy(ada, zoe)
 		var sent, notes []string
-		for _, off := range []time.Duration{-59 * time.Minute, time.Hour} { // a signature may be from at most an hour later
+		for _, off := range []time.Duration{-59 * time.Second, 59 * time.Second} { // beyond a minute, the node does not serve
 			for i := 1; i < len(m.Nodes); i++ {
 				m.Nodes[i].Ahead.Store(int64(off))
 				sent, notes = append(sent, "Create"), append(notes, fmt.Sprint(off, " on node ", i))

@@ -112,10 +112,7 @@ func (w *inboundWorld) configure(patch social.SettingsPatch) {
 
 // advance moves all clocks forward, since simulating days takes too long.
 func (w *inboundWorld) advance(d time.Duration) {
-	w.fedi.Advance(d)
-	for _, n := range w.Nodes {
-		n.Ahead.Add(int64(d))
-	}
+	w.fedi.Advance(d - w.SkipTime(d))
 	w.rest()
 }
 

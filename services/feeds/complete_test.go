@@ -1,11 +1,9 @@
 package feeds_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -15,7 +13,7 @@ import (
 	"grapevine/testnet/simcluster"
 )
 
-func TestMastodonAPIReturnsNoIncompletePage(t *testing.T) {
+func TestMastodonListsWaitOnlyForAFreshFailure(t *testing.T) {
 	t.Parallel()
 	simcluster.Scattered.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		ada, bob := s.SignUpOwnedBy(1, "ada"), s.SignUpOwnedBy(2, "bob")
@@ -42,13 +40,12 @@ func TestMastodonAPIReturnsNoIncompletePage(t *testing.T) {
 		})
 		time.Sleep(5 * time.Second) // cached rows expire
 		for _, path := range []string{
-			"/api/v1/timelines/public", "/api/v1/timelines/tag/" + tag, "/api/v1/timelines/home", "/api/v1/timelines/list/" + list.ID,
+			"/api/v1/timelines/public", "/api/v1/timelines/home", "/api/v1/timelines/list/" + list.ID,
 			"/api/v1/directory", "/api/v1/trends/tags", "/api/v1/accounts/search?q=a",
 			"/api/v2/search?type=statuses&q=hot", "/api/v2/search?type=hashtags&q=te",
 		} {
-			w := s.Send(0, ada, "GET", path, "")
-			var body struct{ Error string }
-			if w.Code != http.StatusServiceUnavailable || w.Header().Get("Retry-After") == "" || json.Unmarshal(w.Body.Bytes(), &body) != nil || !strings.Contains(body.Error, "try again") {
+			began := time.Now()
+			if w := s.Send(0, ada, "GET", path, ""); w.Code != http.StatusOK || time.Since(began) > 100*time.Millisecond {
 				t.Errorf("%s: %d %.200s", path, w.Code, w.Body)
 			}
 		}
@@ -56,6 +53,12 @@ func TestMastodonAPIReturnsNoIncompletePage(t *testing.T) {
 			t.Errorf("a list that needs no missing partition has %v", got)
 		}
 
+		s.Expect(http.StatusServiceUnavailable, 0, ada, "GET", "/api/v1/timelines/tag/"+tag, nil, nil) // the list itself is unreachable
+
+		s.Net.Heal()
+		s.Settle()
+		s.Net.Cut(s.Nodes[0].Name, s.Nodes[2].Name)
+		s.Net.Cut(s.Nodes[1].Name, s.Nodes[2].Name)
 		time.AfterFunc(300*time.Millisecond, s.Net.Heal)
 		if got := s.AppSees(0, nil, "/api/v1/timelines/public"); !slices.Equal(got, []string{newer, older}) {
 			t.Errorf("a request during which the network heals gets %v, want %v", got, []string{newer, older})

@@ -76,7 +76,7 @@ func TestAPostCostsTheSameBytesWithAnyNumberOfFollowers(t *testing.T) {
 				if p2p.IsFloodTopic(flow.Protocol) {
 					gossip += v.Messages
 				}
-				if flow.Protocol != "replica/sync" && flow.Protocol != "replica/vecs" { // idle nodes send these too
+				if flow.Protocol != "replica/sync" && flow.Protocol != "replica/vecs" && flow.Protocol != "node/time" { // idle nodes send these too
 					bytes += v.Bytes
 				}
 			}

@@ -99,7 +99,7 @@ func TestJobsRunOnceNormallyAndAtLeastOnceWhenNodesCrash(t *testing.T) {
 }
 
 func TestAWrongClockAtOneNodeNeitherDelaysJobsNorEndsLeases(t *testing.T) {
-	for _, wrong := range []time.Duration{-5 * time.Minute, 5 * time.Minute} {
+	for _, wrong := range []time.Duration{-59 * time.Second, 59 * time.Second} { // beyond a minute, the node does not serve
 		t.Run(wrong.String(), func(t *testing.T) {
 			t.Parallel()
 			simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {

@@ -321,6 +321,8 @@ type Thread[T any] struct {
 	Post        T      `json:"post"`
 	Descendants []T    `json:"items"`
 	Next        string `json:"next,omitempty" doc:"The cursor for more replies."`
+	// Partial is set by the API.
+	Partial bool `json:"partial,omitempty" doc:"Some data could not be reached, so items or their counts may be missing. Read the page again later."`
 }
 
 // MaxTextBytes limits the text and the content warning of a post together, as they are encoded in JSON.

@@ -11,6 +11,8 @@ type Page[T any] struct {
 	Items []T    `json:"items"`
 	Next  string `json:"next,omitempty"`
 	Prev  string `json:"prev,omitempty" doc:"In lists of posts: the cursor for newer items, including future ones."`
+	// Partial is set by the API.
+	Partial bool `json:"partial,omitempty" doc:"Some data could not be reached, so items or their counts may be missing. Read the page again later."`
 }
 
 // MaxPage and DefaultPage are the maximum and default number of items per page.

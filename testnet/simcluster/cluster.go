@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"grapevine/node"
+	"grapevine/node/clock"
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
@@ -233,3 +234,15 @@ func (c *Cluster) Eventually(what string, check func() error) {
 
 // Settle lets enough virtual time pass for fan-out to complete.
 func (c *Cluster) Settle() { time.Sleep(15 * time.Second) }
+
+// SkipTime moves the nodes' time by d. It sets their clocks, and sleeps for the rest, until they believe that.
+func (c *Cluster) SkipTime(d time.Duration) (slept time.Duration) {
+	if slept = clock.JumpDelay + 5*time.Second; d > 0 && d < slept {
+		slept = d
+	}
+	for _, n := range c.Nodes {
+		n.Ahead.Add(int64(d - slept))
+	}
+	time.Sleep(slept)
+	return slept
+}

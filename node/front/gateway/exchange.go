@@ -57,6 +57,11 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 		ctx, x.span = cfg.Tracer.Serve(ctx, r.Header.Get("Traceparent"), x.ID())
 	}
 	ctx = social.WithAcceptLanguage(ctx, r.Header.Get("Accept-Language"))
+	if x.store.Writes && x.gateway.forwarder != nil {
+		if ctx = store.WithLease(ctx, x.lease); x.inbound != nil {
+			x.store.Attempt = x.inbound.request.Attempt
+		}
+	}
 	x.Request = r.WithContext(ratelimit.WithClient(store.WithRequest(ctx, &x.store), x.ClientAddress()))
 	defer x.finish()
 

@@ -4,14 +4,18 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"strconv"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/fxamacker/cbor/v2"
 	"github.com/prometheus/client_golang/prometheus"
@@ -49,6 +53,10 @@ type Cluster struct {
 	Draining func() bool
 	// CacheFull reports whether the node has more rows to cache than memory.
 	CacheFull func() bool
+	// Now returns the time that the nodes agree on.
+	Now func() time.Time
+	// AwaitResumed waits, after a pause of the process, until it has noticed which clients have gone.
+	AwaitResumed func(context.Context)
 	// PublicAddresses allows replies to reveal the HTTP addresses of nodes.
 	PublicAddresses bool
 }
@@ -66,6 +74,9 @@ type forwardedRequest struct {
 	ID     string      `cbor:"9,keyasint"`
 	// Unsettled means that the sender has recently chosen another node for the account.
 	Unsettled bool `cbor:"10,keyasint,omitempty"`
+	// A write has a lease, which ends at Until, in Unix microseconds. Attempt identifies it.
+	Attempt []byte `cbor:"11,keyasint,omitempty"`
+	Until   int64  `cbor:"12,keyasint,omitempty"`
 }
 
 // forwardedReply is the reply to a forwardedRequest.
@@ -82,6 +93,7 @@ type forwarder struct {
 	self     p2p.NodeID
 	decoder  cbor.DecMode
 	sessions sessions
+	leases   leases
 	counts   *prometheus.CounterVec
 
 	mu      sync.Mutex
@@ -98,7 +110,7 @@ func newForwarder(c Cluster) (*forwarder, error) {
 		Name: "grapevine_http_forwards_total",
 		Help: "Requests for an account's home node: sent (and answered), received (and served), failed (and served by another node), or lost (with an unknown outcome).",
 	}, []string{"outcome"})
-	return &forwarder{Cluster: c, self: c.Transport.Self(), decoder: decoder, counts: counts}, nil
+	return &forwarder{Cluster: c, self: c.Transport.Self(), decoder: decoder, counts: counts, leases: leases{ends: map[string]time.Time{}}}, nil
 }
 
 // AcceptForwarded serves the requests that other nodes forward with h, which must route to the
@@ -107,12 +119,13 @@ func newForwarder(c Cluster) (*forwarder, error) {
 func (g *Gateway) AcceptForwarded(h http.Handler) (stop func() error) {
 	f := g.forwarder
 	f.Transport.Handle(protoSession, f.answerSession)
-	f.Transport.Handle(protoForward, func(ctx context.Context, _ p2p.NodeID, message []byte) ([]byte, error) {
+	f.Transport.Handle(protoLease, f.answerLease)
+	f.Transport.Handle(protoForward, func(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 		if !f.enter() {
 			return nil, declined("the node is stopping")
 		}
 		defer f.serving.Done()
-		return f.receive(ctx, h, message)
+		return f.receive(ctx, h, from, message)
 	})
 	return func() error {
 		f.mu.Lock()
@@ -150,12 +163,12 @@ func (x *Exchange) forward() bool {
 		return false
 	}
 	order, _, settled := f.Homes.Of(x.account)
-	repeatable := x.reads() || fault.ForwardTwice.IsOn()
+	repeatable := x.reads() || x.policy.Idempotent || fault.ForwardTwice.IsOn()
 	for _, node := range order {
 		if node == f.self || r.Context().Err() != nil {
 			break
 		}
-		answer, err := f.Homes.Call(r.Context(), node, protoForward, x.asForwarded(!settled), repeatable)
+		answer, err := x.send(node, !settled)
 		if err == nil && x.relay(answer) {
 			return true
 		}
@@ -169,11 +182,37 @@ func (x *Exchange) forward() bool {
 	return false
 }
 
+// send forwards the request to a node. If a write fails, it cannot take effect after send has returned.
+func (x *Exchange) send(node p2p.NodeID, unsettled bool) ([]byte, error) {
+	f, ctx := x.gateway.forwarder, x.Request.Context()
+	if x.reads() {
+		return f.Homes.Call(ctx, node, protoForward, x.asForwarded(unsettled), true)
+	}
+	if _, err := x.lease(ctx, 0); err != nil {
+		return nil, err
+	}
+	if x.store.Attempt == nil {
+		x.store.Attempt = append(binary.BigEndian.AppendUint64(nil, rand.Uint64()), 0)
+	}
+	message := x.asForwarded(unsettled)
+	revoke := f.leases.grant(x.store.Attempt)
+	x.store.Attempt[len(x.store.Attempt)-1]++ // for the next one, which may be on this node
+	answer, err := f.Homes.Call(ctx, node, protoForward, message, false)
+	if left := revoke(); err != nil && !notBegun(err) {
+		time.Sleep(left)
+	}
+	return answer, err
+}
+
 func (x *Exchange) asForwarded(unsettled bool) []byte {
 	r := x.Request
+	var until int64
+	if x.store.Attempt != nil {
+		until = x.gateway.forwarder.Now().Add(store.LeaseTime).UnixMicro()
+	}
 	message, _ := cbor.Marshal(forwardedRequest{ // the type of every field can be encoded
 		Method: r.Method, Target: r.URL.RequestURI(), Host: r.Host, Header: r.Header, Body: x.body, TLS: r.TLS != nil,
-		Origin: x.Origin(), Client: x.ClientAddress(), ID: x.ID(), Unsettled: unsettled,
+		Origin: x.Origin(), Client: x.ClientAddress(), ID: x.ID(), Unsettled: unsettled, Attempt: x.store.Attempt, Until: until,
 	})
 	return message
 }
@@ -233,6 +272,8 @@ func (x *Exchange) FromPeer() bool { return x.inbound != nil }
 // inbound is a forwarded request on the node that serves it, and the http.ResponseWriter that
 // collects its reply.
 type inbound struct {
+	from    p2p.NodeID
+	until   atomic.Pointer[time.Time] // the end of its lease; zero without one
 	request forwardedRequest
 	reply   forwardedReply
 	failure error // if not nil, it is sent instead of the reply
@@ -241,8 +282,8 @@ type inbound struct {
 type inboundKey struct{}
 
 // receive serves a forwarded request.
-func (f *forwarder) receive(ctx context.Context, h http.Handler, message []byte) ([]byte, error) {
-	a := &inbound{reply: forwardedReply{Header: http.Header{}}}
+func (f *forwarder) receive(ctx context.Context, h http.Handler, from p2p.NodeID, message []byte) ([]byte, error) {
+	a := &inbound{from: from, reply: forwardedReply{Header: http.Header{}}}
 	in := &a.request
 	if err := f.decoder.Unmarshal(message, in); err != nil {
 		return nil, declined("the request is malformed")
@@ -260,6 +301,10 @@ func (f *forwarder) receive(ctx context.Context, h http.Handler, message []byte)
 	}
 	if in.TLS {
 		r.TLS = &tls.ConnectionState{HandshakeComplete: true}
+	}
+	if a.until.Store(new(time.Time)); in.Until != 0 {
+		a.until.Store(new(time.Now().Add(min(time.UnixMicro(in.Until).Sub(f.Now()), store.LeaseTime))))
+		defer a.until.Store(new(time.Time)) // for work that outlives the request
 	}
 	h.ServeHTTP(a, r.WithContext(context.WithValue(ctx, inboundKey{}, a)))
 	if a.failure != nil {

@@ -95,6 +95,7 @@ func (c *cluster) start(id p2p.NodeID) {
 	})
 	accountOf := func(token string) string { return map[string]string{c.account: c.account}[token] }
 	m.Gateway = newGateway(c.t, Config{MaxInFlight: 1, Cluster: &Cluster{
+		Now: time.Now, AwaitResumed: func(context.Context) {},
 		Transport: net.Transport(), Homes: homes, AccountOf: accountOf, Draining: m.draining.Load,
 		CacheFull: func() bool { return !c.roomy },
 	}})

@@ -96,6 +96,8 @@ type Policy struct {
 	// Streams, long polls and requests whose body was not read because of MaxBody are served
 	// where they arrive, and share the session with the home node.
 	Forward bool
+	// Idempotent marks a write with Forward that is sent to the next owner if its reply is lost.
+	Idempotent bool
 	// IgnoreToken marks a route with Forward that never checks the token. It is served where it
 	// arrives, so that a token cannot choose the node whose rate limits apply.
 	IgnoreToken bool

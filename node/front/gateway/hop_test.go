@@ -3,6 +3,7 @@
 package gateway
 
 import (
+	"context"
 	"crypto/ed25519"
 	"fmt"
 	"net/http"
@@ -84,6 +85,7 @@ func entryNode(b *testing.B, f front) http.Handler {
 			Transport: h, Members: members, Router: routing.New(routing.Config{Self: h.Self(), Alive: members.Alive}), Ring: func() *ring.Ring { return owners },
 		})
 		g := newGateway(b, Config{Cluster: &Cluster{
+			Now: time.Now, AwaitResumed: func(context.Context) {},
 			Transport: h, Homes: homes, AccountOf: func(string) string { return account }, Draining: func() bool { return false },
 		}})
 		handler, f.serve = g.Mount(f), nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/federation"
+	pages "grapevine/services/platform/paging"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -104,7 +105,7 @@ func (c *call) people(ids []string) (map[string]person, error) {
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	users, err := c.f.Users.GetMany(c.ctx, slices.Compact(slices.Sorted(slices.Values(ids))))
+	users, err := pages.ReachableUsers(c.ctx, slices.Compact(slices.Sorted(slices.Values(ids))), c.f.Users.GetMany)
 	if err != nil {
 		return nil, err
 	}

@@ -42,6 +42,9 @@ import (
 
 // Config holds the services that the front calls. Only PublicURL, PostLimit, Foreign and Signer are optional.
 type Config struct {
+	// FailureIsFresh reports whether a read that has reached no owner is worth repeating.
+	FailureIsFresh func() bool
+
 	Gateway *gateway.Gateway
 	// PublicURL is the prefix of all absolute URLs. If it is empty, the request's address is used.
 	PublicURL string

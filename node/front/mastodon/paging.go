@@ -86,7 +86,7 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 	var page social.Page[T]
 	// Apps treat an empty page as the end of the list, so look beyond a long run of hidden items.
 	for range maxPages {
-		if page, err = fetchComplete(c, pageReq, fetch); err != nil {
+		if page, err = fetchPage(c, pageReq, fetch); err != nil {
 			return nil, err
 		}
 		at := stoppedAt(page, id, pageReq)
@@ -202,7 +202,7 @@ func pageByOffset[T any](c *call, size pageSize, fetch func(social.PageRequest) 
 	if in.Offset >= maxPages*social.MaxPage {
 		return nil, nil
 	}
-	items, err := collect(in.Offset+p.Limit, func(pageReq social.PageRequest) (social.Page[T], error) { return fetchComplete(c, pageReq, fetch) })
+	items, err := collect(in.Offset+p.Limit, func(pageReq social.PageRequest) (social.Page[T], error) { return fetchPage(c, pageReq, fetch) })
 	return items[min(in.Offset, len(items)):], err
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 func (f *Front) postingRoutes() {
@@ -49,6 +50,10 @@ func (f *Front) createStatus(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	author, err := f.Users.GetMany(c.ctx, []string{c.who.User}) // an error after the write would make the app post again
+	if err != nil {
+		return nil, err
+	}
 	p, job, err := f.Publishing.Post(c.ctx, c.who, n, at)
 	switch e, unexpected := errors.AsType[*social.UnexpectedMentionsError](err); {
 	case unexpected:
@@ -59,10 +64,21 @@ func (f *Front) createStatus(c *call) (any, error) {
 		return c.scheduledStatus(*job)
 	case job != nil: // an app tells its user that the post is not yet published only if it gets an error
 		return nil, social.Errorf(social.Conflict, "your post was received and is awaiting a moderator's approval; do not send it again")
-	case p.Quote != "":
-		return c.statusByID(p.ID) // with the quoted post
 	}
-	return c.status(p)
+	return c.newStatus(p, author)
+}
+
+// newStatus renders a post that was just stored, with as much as can be reached.
+func (c *call) newStatus(p *social.Post, author []social.User) (s *status, err error) {
+	if p.Quote != "" {
+		s, err = c.statusByID(p.ID) // with the quoted post
+	} else {
+		s, err = c.status(p)
+	}
+	if len(author) > 0 && (errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrBehind)) {
+		return c.renderStatus(p, map[string]person{p.Author: {user: author[0]}}), nil
+	}
+	return s, err
 }
 
 // newPost translates a status that is to be published at a time.

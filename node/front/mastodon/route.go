@@ -3,6 +3,7 @@ package mastodon
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"grapevine/services/federation"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // maxBody is the maximum size of a request body in bytes, except for uploads. The longest post with
@@ -41,9 +43,16 @@ type route struct {
 func (f *Front) handle(pattern string, need access, scope string, serve handler) *route {
 	rt := &route{pattern: pattern, need: need, scope: scope, serve: serve}
 	rt.policy = gateway.Policy{Session: true, Forward: true, IgnoreToken: need == anyone, Compress: true, MaxBody: maxBody, CORS: &cors}
+	rt.policy.Idempotent = slices.ContainsFunc(idempotent, func(prefix string) bool { return strings.HasPrefix(pattern, prefix) })
 	f.mux.Handle(pattern, rt)
 	f.table = append(f.table, rt)
 	return rt
+}
+
+// idempotent lists the beginnings of the routes that set a state, so that a repeat has no further effect.
+var idempotent = []string{
+	"POST /api/v1/statuses/{id}/", "PUT /api/v1/statuses/", "POST /api/v1/accounts/{id}/", "PATCH /api/v1/accounts/update_credentials",
+	"POST /api/v1/tags/", "POST /api/v1/markers", "POST /api/v1/conversations/", "POST /api/v1/notifications/clear",
 }
 
 var cors = gateway.CORS{
@@ -75,6 +84,7 @@ func (f *Front) Policy(r *http.Request) gateway.Policy {
 	if rt.resolves && federation.IsResolvable(r.URL.Query().Get("q")) {
 		p.Slow = true
 	}
+	p.Idempotent = p.Idempotent || rt.pattern == "POST /api/v1/statuses" && r.Header.Get(apitypes.HeaderIdempotency) != ""
 	if rt.token != nil {
 		p.Token = rt.token(r)
 	}
@@ -95,6 +105,8 @@ type call struct {
 // Serve implements gateway.Front.
 func (f *Front) Serve(x *gateway.Exchange) {
 	c := &call{Exchange: x, f: f, base: f.baseURL(x)}
+	reads := store.RequestOf(x.Request.Context())
+	reads.Partial = reads.Brief && !reads.Writes
 	c.ctx = ratelimit.WithReport(x.Request.Context(), func(_ string, q ratelimit.Quota) { c.reportQuota(q) })
 	f.mux.ServeHTTP(c, x.Request)
 }

@@ -36,6 +36,8 @@ func (c *connection) serveSocket(start func()) error {
 	switch err := c.watch(); {
 	case errors.Is(err, errRevoked), errors.Is(err, social.ErrMembersOnly):
 		_ = conn.Close(websocket.StatusPolicyViolation, err.Error())
+	case errors.Is(err, errGap):
+		_ = conn.Close(websocket.StatusTryAgainLater, err.Error())
 	case errors.Is(err, live.ErrDraining):
 		_ = conn.Close(websocket.StatusGoingAway, "the node is stopping; connect again")
 	default:

@@ -215,9 +215,14 @@ func (s *subscription) sendRemainder(gone social.PostDeleted) error {
 	return s.send("conversation", rest)
 }
 
+// errGap ends a connection, since Mastodon's streams cannot report a gap. The app then reloads its lists.
+var errGap = errors.New("events were missed; connect again")
+
 // translate returns the name and entity of Mastodon's event. The name is empty if there is none.
 func (s *subscription) translate(e live.Event) (name string, entity any, err error) {
 	switch data := e.Data.(type) {
+	case social.StreamGap:
+		return "", nil, errGap
 	case social.PostDeleted:
 		return "delete", oldids.Numbered(data.ID), nil
 	case *inboxItem:

@@ -304,7 +304,7 @@ func (s *Service) List(ctx context.Context, pageReq social.PageRequest) (social.
 			}
 			return all, nil
 		},
-		Hidden: func(u social.User) bool { return u.Standing.Hidden() },
+		Hidden: func(u social.User) bool { return u.ID == "" || u.Standing.Hidden() },
 	}.Page(ctx, pageReq)
 	return page, coverage, err
 }

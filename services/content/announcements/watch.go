@@ -35,10 +35,18 @@ type batch struct {
 
 // watch is what the watchers of a node share.
 type watch struct {
-	mu       sync.Mutex
+	once     sync.Once
+	busy     chan struct{}
 	watchers int
 	last     []social.Announcement
 	coming   *batch
+}
+
+// lock locks the watch. It is held during a read, and waiting for a mutex would stop a simulation's time.
+func (w *watch) lock() (unlock func()) {
+	w.once.Do(func() { w.busy = make(chan struct{}, 1) })
+	w.busy <- struct{}{}
+	return func() { <-w.busy }
 }
 
 // Watcher receives the events since its creation. It must be used by one goroutine only, which must
@@ -51,8 +59,7 @@ type Watcher struct {
 // Watch returns a Watcher. It gets events only while Run runs.
 func (s *Service) Watch(ctx context.Context) *Watcher {
 	w := &s.watch
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	defer w.lock()()
 	if w.watchers++; w.watchers == 1 {
 		w.coming = &batch{ready: make(chan struct{})}
 		s.changes(ctx) // nobody was watching when these happened
@@ -74,8 +81,7 @@ func (w *Watcher) Next(ctx context.Context) ([]Event, error) {
 
 // Close ends the Watcher.
 func (w *Watcher) Close() {
-	w.watch.mu.Lock()
-	defer w.watch.mu.Unlock()
+	defer w.watch.lock()()
 	w.watch.watchers--
 }
 
@@ -93,8 +99,7 @@ func (s *Service) Run(ctx context.Context) {
 
 func (s *Service) broadcast(ctx context.Context) {
 	w := &s.watch
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	defer w.lock()()
 	if w.watchers == 0 {
 		return
 	}

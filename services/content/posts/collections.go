@@ -110,6 +110,10 @@ func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
 // listed returns a page of the posts referenced by a family's rows under a user or post, newest
 // first.
 func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	var polled paging.Polled
+	if family == schema.FamilyAuthorPost {
+		polled = paging.Polled{Watermarks: s.watermarks, Reader: viewer.User, PartitionOf: s.partitionOf}
+	}
 	return paging.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			entries, err := s.rows.Scan(ctx, schema.Of(family, user, after, older, limit))
@@ -122,6 +126,6 @@ func (s *Service) listed(ctx context.Context, viewer social.Identity, family sto
 			return s.Select(ctx, viewer, ids, f)
 		},
 		Hidden: func(shown *social.Post) bool { return shown == nil },
-		Since:  f.Since, Until: f.Until,
+		Since:  f.Since, Until: f.Until, Polled: polled,
 	}.Page(ctx, pageReq)
 }

@@ -2,10 +2,12 @@ package posts
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 const (
@@ -26,6 +28,7 @@ type Deadlines interface {
 func (s *Service) ClosePolls(ctx context.Context, held Deadlines, leads func(store.Slot) bool) {
 	tick := time.NewTicker(deadlineInterval)
 	defer tick.Stop()
+	var ending *watermark.Span // the notifications of a poll are dated by its end
 	for {
 		select {
 		case <-ctx.Done():
@@ -41,5 +44,16 @@ func (s *Service) ClosePolls(ctx context.Context, held Deadlines, leads func(sto
 				_, _ = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: e.Key, Op: store.Remove, If: store.IfExists}}})
 			}
 		}
+		ending.End()
+		ending = nil
+		if slices.ContainsFunc(next, s.endsSoon) {
+			ending = s.watermarks.Begin(watermark.Closing)
+		}
 	}
+}
+
+// endsSoon reports whether the next tick will close the poll of a deadline.
+func (s *Service) endsSoon(deadline store.Entry) bool {
+	left := schema.Deadline(deadline.Key).Sub(s.now())
+	return left > 0 && left <= deadlineInterval
 }

@@ -12,6 +12,7 @@ import (
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
+	"grapevine/store/watermark"
 )
 
 // Directory finds users.
@@ -40,6 +41,9 @@ type Config struct {
 	HandleDomain func() string
 	// PublicURL is the cluster's address. If it is set, @name@host is a mention only for its host.
 	PublicURL string
+	// Watermarks are told of new ids, and bound the pages of an author. Both may be nil.
+	Watermarks  *watermark.Watermarks
+	PartitionOf func(store.Slot) store.Partition
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Cache holds decoded posts, counts and filters. If nil, nothing is cached.
@@ -50,6 +54,9 @@ type Config struct {
 
 // Service implements the operations on posts. It is safe for concurrent use.
 type Service struct {
+	watermarks  *watermark.Watermarks
+	partitionOf func(store.Slot) store.Partition
+
 	rows  store.Rows
 	users Directory
 	now   func() time.Time
@@ -78,6 +85,7 @@ func New(cfg Config) *Service {
 		cfg.Now = time.Now
 	}
 	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
+	s.watermarks, s.partitionOf = cfg.Watermarks, cfg.PartitionOf
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host
 	}

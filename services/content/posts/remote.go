@@ -16,6 +16,7 @@ import (
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // RemotePost is a post of another server, as far as the caller has verified it.
@@ -108,6 +109,7 @@ func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error
 }
 
 func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, error) {
+	defer s.watermarks.Begin(watermark.Writing).End()
 	p, now := r.Post, s.now()
 	if other, err := s.ByURI(ctx, p.Origin.URI); social.KindOf(err) != social.NotFound && other.Author != p.Author {
 		return p, cmp.Or(err, error(social.Errorf(social.Forbidden, "the post belongs to another account")))

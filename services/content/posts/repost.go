@@ -12,6 +12,7 @@ import (
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // Repost is RepostAs for a public repost.
@@ -37,6 +38,7 @@ func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, 
 	if err != nil {
 		return err
 	}
+	defer s.watermarks.Begin(watermark.Writing).End()
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)
 	p := social.Post{

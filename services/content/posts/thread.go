@@ -157,16 +157,21 @@ func (s *Service) withAncestors(ctx context.Context, viewer social.Identity, id 
 	}
 	ids, err := s.above(ctx, post.post.ID, "", limit)
 	if err == nil {
-		up, err = s.resolve(ctx, viewer, ids)
+		up, err = s.resolveReachable(ctx, viewer, ids)
 	}
 	return post, slices.DeleteFunc(up, func(v resolved) bool { return v.view == nil }), err
+}
+
+// resolveReachable is like resolve. Posts that cannot be read count as hidden.
+func (s *Service) resolveReachable(ctx context.Context, viewer social.Identity, ids []string) ([]resolved, error) {
+	return paging.Reachable(ctx, ids, func(ctx context.Context, ids []string) ([]resolved, error) { return s.resolve(ctx, viewer, ids) })
 }
 
 // above returns the ids of up to limit posts above one, the farthest first, whoever may see them. They begin with
 // top if it is among them.
 func (s *Service) above(ctx context.Context, id, top string, limit int) (ids []string, _ error) {
 	for len(ids) < limit && id != top {
-		views, err := s.load(ctx, []string{id})
+		views, err := paging.Reachable(ctx, []string{id}, s.load)
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
@@ -57,7 +58,7 @@ func (w *walk) under(ctx context.Context, parent string, from []string) (stopped
 	for {
 		ids, err := w.replies(ctx, parent, after)
 		if err != nil {
-			return false, err
+			return false, paging.UnlessPartial(ctx, err)
 		}
 		if stopped, err := w.through(ctx, ids); stopped || err != nil {
 			return stopped, err
@@ -85,7 +86,7 @@ func (w *walk) resume(ctx context.Context, parent, id string, from []string) (st
 // wanted returns replies as the viewer sees them, without those that the filter excludes. passable has the ids of
 // those below which the walk goes on: these, and the hidden ones.
 func (w *walk) wanted(ctx context.Context, ids []string) (seen []resolved, passable []string, err error) {
-	all, err := w.resolve(ctx, w.viewer, ids)
+	all, err := w.resolveReachable(ctx, w.viewer, ids)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // Create publishes a post by who. If n has a Key with which who has already made a post,
@@ -55,6 +56,8 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 	if err != nil {
 		return social.Post{}, err
 	}
+	defer s.watermarks.Begin(watermark.Writing).End() // after compose, which may wait for other servers
+	p = s.dated(p, n)
 	return txn.Result(ctx, who.User, func(tx context.Context) (social.Post, error) {
 		p, err := s.attach(tx, who, p, n.Media)
 		if err == nil && check != nil {
@@ -95,7 +98,7 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 	}
 	p, err := s.compose(ctx, who, &kept)
 	if err == nil {
-		p, err = s.attach(ctx, who, p, kept.Media)
+		p, err = s.attach(ctx, who, s.dated(p, kept), kept.Media)
 	}
 	switch {
 	case err != nil:
@@ -134,7 +137,7 @@ func validate(n social.NewPost) error {
 	return nil
 }
 
-// compose builds the post, without its media. It checks the posts that n refers to, and resolves its visibility,
+// compose builds the post, without what dated and attach add. It checks the posts that n refers to, and resolves its visibility,
 // recipients and mentions, which it also sets in n.
 func (s *Service) compose(ctx context.Context, who social.Identity, n *social.NewPost) (p social.Post, err error) {
 	var parent social.Post
@@ -173,19 +176,25 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 	if n.Visibility == social.Direct {
 		mentions, to = to, nil
 	}
-	now := s.now()
-	slot, _ := social.SlotOf(who.User)
 	p = social.Post{
-		ID: social.OrderedID(slot, now), Author: who.User, Text: n.Text, ReplyTo: parent.ID, ReplyToAuthor: parent.Author,
-		Visibility: n.Visibility, CreatedAt: now.UTC().Truncate(time.Millisecond), Mentions: union(mentions, to), To: to,
+		Author: who.User, Text: n.Text, ReplyTo: parent.ID, ReplyToAuthor: parent.Author,
+		Visibility: n.Visibility, Mentions: union(mentions, to), To: to,
 		Tags: text.TagsOf(found), Entities: found, Sensitive: n.Sensitive,
-		ContentWarning: n.ContentWarning, Poll: openPoll(n.Poll, now), Quote: n.Quote, Language: n.Language,
+		ContentWarning: n.ContentWarning, Quote: n.Quote, Language: n.Language,
 		QuotePolicy: quotePolicy(n.Visibility, n.QuotePolicy), LocalOnly: n.LocalOnly,
 	}
 	if p.Visibility.Open() {
 		p.Group = parent.Group
 	}
 	return p, nil
+}
+
+// dated returns a composed post with its id, its time and its poll.
+func (s *Service) dated(p social.Post, n social.NewPost) social.Post {
+	now := s.now()
+	slot, _ := social.SlotOf(p.Author)
+	p.ID, p.CreatedAt, p.Poll = social.OrderedID(slot, now), now.UTC().Truncate(time.Millisecond), openPoll(n.Poll, now)
+	return p
 }
 
 // attach returns a new post with who's uploads.

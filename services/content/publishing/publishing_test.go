@@ -44,7 +44,7 @@ func newFixture(t *testing.T, publicURL string) *fixture {
 	w.posts = posts.New(posts.Config{
 		Rows: w.rows, Users: w.users, Relations: w.graph, Policy: w, PublicURL: publicURL,
 	})
-	w.Service = publishing.Service{Posts: w.posts, Scheduler: w, Moderation: w}
+	w.Service = publishing.Service{Posts: w.posts, Scheduler: w, Moderation: w, Now: time.Now}
 	for _, name := range names {
 		w.who[name] = social.Identity{User: must(w.users.Create(t.Context(), social.NewUser{Username: name, Password: "correct horse"})).User.ID}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/social"
 )
 
@@ -37,7 +38,7 @@ func (s *Service) UsersByName(ctx context.Context, viewer social.Identity, name 
 func (s *Service) exactFirst(ctx context.Context, name string, others []social.User) ([]social.User, error) {
 	exact, err := s.cfg.Users.Find(ctx, "@"+name)
 	if err != nil {
-		return others, unlessNoMatch(err)
+		return others, paging.UnlessPartial(ctx, unlessNoMatch(err))
 	}
 	others = slices.DeleteFunc(others, func(u social.User) bool { return u.ID == exact.ID })
 	if exact.Unsearchable {

@@ -38,7 +38,7 @@ func find[T any](ctx context.Context, s *Service, w params, aud audience, pageRe
 		if err != nil {
 			return page, scan.coverage, err
 		}
-		items, err := load(ctx, idsOf(hits))
+		items, err := paging.Reachable(ctx, idsOf(hits), load)
 		if err != nil {
 			return page, scan.coverage, err
 		}

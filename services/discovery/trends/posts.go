@@ -34,7 +34,9 @@ func comparePosts(a, b postCount) int {
 // visibleTo returns a function that loads posts as public timelines show them to a viewer.
 func (s *Service) visibleTo(viewer social.Identity) func(context.Context, []string) ([]*social.Post, error) {
 	return func(ctx context.Context, ids []string) ([]*social.Post, error) {
-		return s.posts.Select(ctx, viewer, ids, social.PostFilter{Public: true, Unmuted: true})
+		return paging.Reachable(ctx, ids, func(ctx context.Context, ids []string) ([]*social.Post, error) {
+			return s.posts.Select(ctx, viewer, ids, social.PostFilter{Public: true, Unmuted: true})
+		})
 	}
 }
 

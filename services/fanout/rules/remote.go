@@ -18,7 +18,7 @@ func (d *derivation) alias(ctx context.Context, k store.Key, row crdt.Row) error
 	for _, id := range obsolete {
 		post, err := d.get(schema.Post(id))
 		if err == nil && post.Exists() {
-			err = d.removeRemotePost(ctx, id, post)
+			err = d.deletePost(ctx, id, post)
 		}
 		if err != nil {
 			return err
@@ -59,7 +59,7 @@ func (d *derivation) fetchIfOutdated(ctx context.Context, p social.Post) error {
 	})
 }
 
-func (d *derivation) removeRemotePost(ctx context.Context, id string, row crdt.Row) error {
+func (d *derivation) deletePost(ctx context.Context, id string, row crdt.Row) error {
 	p, err := schema.DecodePost(id, row)
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // Posts renders posts.
@@ -38,10 +39,18 @@ type Service struct {
 	rows  store.Rows
 	posts Posts
 	users Directory
+
+	watermarks *watermark.Watermarks
 }
 
-// New returns a Service.
-func New(rows store.Rows, posts Posts, users Directory) *Service { return &Service{rows, posts, users} }
+// New returns a Service. watermarks may be nil.
+func New(rows store.Rows, posts Posts, users Directory, watermarks *watermark.Watermarks) *Service {
+	return &Service{rows, posts, users, watermarks}
+}
+
+func (s *Service) polled(who social.Identity) paging.Polled {
+	return paging.Polled{Watermarks: s.watermarks, Depth: watermark.Derived, Reader: who.User}
+}
 
 // conversation is a conversation as the API returns it.
 type conversation = social.Conversation[*social.Post]
@@ -63,11 +72,13 @@ func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.
 	if err != nil {
 		return page, err
 	}
+	s.polled(who).AwaitCursor(ctx, pageReq.Cursor)
 	// The posts newer than the cursor determine which conversations were on earlier pages, so each
 	// page scans them again.
 	found := latest{Service: s, who: who, seen: map[string]bool{}}
 	for after := ""; len(found.last) <= pageReq.Limit && found.examined < social.MaxDirect; {
-		rows, err := s.scan(ctx, who, after, true, chunk)
+		rows, err := paging.BelowWatermark(ctx, s.polled(who), func(e entry) string { return e.id }, after, true, chunk,
+			func(after string, limit int) ([]entry, error) { return s.scan(ctx, who, after, true, limit) })
 		if err != nil {
 			return page, err
 		}
@@ -134,7 +145,9 @@ func (l *latest) add(ctx context.Context, rows []entry, cursor string) error {
 	for i, e := range rows {
 		ids[i] = e.id
 	}
-	posts, err := l.posts.Select(ctx, l.who, ids, unmuted)
+	posts, err := paging.Reachable(ctx, ids, func(ctx context.Context, ids []string) ([]*social.Post, error) {
+		return l.posts.Select(ctx, l.who, ids, unmuted)
+	})
 	if err != nil {
 		return err
 	}
@@ -185,7 +198,7 @@ func (s *Service) render(ctx context.Context, who social.Identity, last []entry)
 		all = append(all, people[i]...)
 	}
 	slices.Sort(all)
-	users, err := s.users.GetMany(ctx, slices.Compact(all))
+	users, err := paging.ReachableUsers(ctx, slices.Compact(all), s.users.GetMany)
 	if err != nil {
 		return nil, err
 	}
@@ -215,6 +228,7 @@ func (s *Service) Posts(ctx context.Context, who social.Identity, id string, pag
 		return social.Page[*social.Post]{Items: []*social.Post{}}, err
 	}
 	return paging.Timeline[*social.Post]{
+		Polled: s.polled(who),
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			return s.within(ctx, who, id, after, older, limit)
 		},

@@ -38,7 +38,7 @@ func inWorld(t *testing.T, test func(*world)) {
 		accounts := mustGet(users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 		w.graph = graph.New(graph.Config{Rows: w.rows, Users: accounts})
 		w.posts = posts.New(posts.Config{Rows: w.rows, Users: accounts, Relations: w.graph})
-		w.Service = conversations.New(w.rows, w.posts, accounts)
+		w.Service = conversations.New(w.rows, w.posts, accounts, nil)
 		for name, who := range map[string]*social.Identity{"ann": &w.ann, "bob": &w.bob, "eve": &w.eve} {
 			who.User = mustGet(accounts.Create(w.ctx, social.NewUser{Username: name, Password: "a long password"})).User.ID
 		}

@@ -15,8 +15,18 @@ import (
 // vector. It keeps no history: a stream gets only the changes made while it is open.
 var changed = list{Family: schema.FamilyEdit, Owner: everyone}
 
+// counted is the same for changed counts, which must not crowd the others out.
+var counted = list{Family: schema.FamilyLike, Owner: everyone}
+
+func listOfChange(k Kind) list {
+	if k == KindCounts {
+		return counted
+	}
+	return changed
+}
+
 // spans reports whether the list is made from the posts of all partitions.
-func (l list) spans() bool { return l == public || l == changed }
+func (l list) spans() bool { return l.Owner == everyone }
 
 // change is a change to a post. For a deleted post, it records who could see it.
 type change struct {
@@ -28,6 +38,7 @@ type change struct {
 	Mentions   []string
 	Tags       []string
 	RepostOf   string
+	missed     *missedChanges // for KindGap
 }
 
 // maxCounted is the maximum number of posts whose changed counts are sent at once. The counts of
@@ -74,7 +85,9 @@ func deletionOf(e store.Event, listed store.Entry) (gone change, ok bool) {
 
 // takeChange passes a change to the streams. Changed counts wait for the next tick. The caller holds h.mu.
 func (h *hub) takeChange(c change) {
-	if c.Kind != KindCounts {
+	if c.Kind == KindGap {
+		h.noteMissed(h.cfg.Ring.PartitionOf(schema.Post(c.Post).Slot), true)
+	} else if c.Kind != KindCounts {
 		h.broadcast(c)
 	} else if _, known := h.counted[c.Post]; known || len(h.counted) < maxCounted {
 		h.counted[c.Post] = c.Dot
@@ -90,9 +103,9 @@ func (h *hub) flushCounts() {
 	clear(h.counted)
 }
 
-// broadcast adds a change to the feed of changed. The caller holds h.mu.
+// broadcast adds a change to its feed. The caller holds h.mu.
 func (h *hub) broadcast(c change) {
-	if f := h.feeds[changed]; f != nil {
+	if f := h.feeds[listOfChange(c.Kind)]; f != nil {
 		f.append([]entry{{ID: c.Post, change: &c}}, false)
 	}
 }
@@ -102,8 +115,9 @@ func (h *hub) broadcast(c change) {
 const maxNeeds = 16
 
 // takeChanges turns changes of posts into events of each channel that lists the post.
-func (st *Stream) takeChanges(ctx context.Context, t *tail, c delivery) ([]Event, error) {
-	var events []Event
+func (st *Stream) takeChanges(ctx context.Context, t *tail, c delivery) []Event {
+	var events, gaps []Event
+	isUnread := false
 	for some := range slices.Chunk(c.entries, maxNeeds) {
 		some = slices.DeleteFunc(slices.Clone(some), func(e entry) bool { return !st.wants(e.change.Kind) })
 		for _, ch := range st.channels {
@@ -111,14 +125,21 @@ func (st *Stream) takeChanges(ctx context.Context, t *tail, c delivery) ([]Event
 				continue
 			}
 			found, err := st.changesIn(ctx, ch, some)
-			if err != nil {
-				return events, st.retryLater(ctx, t, err) // a repeat does no harm
-			}
-			events = append(events, found...)
+			events, isUnread = append(events, found...), isUnread || err != nil
 		}
 	}
-	st.s.hub.advance(t, c)
-	return events, nil
+	if st.s.hub.advance(t, c); t.feed.list == counted {
+		return events
+	}
+	for _, e := range c.entries {
+		if e.change.missed != nil {
+			gaps = append(gaps, st.suspect(e.change.missed)...)
+		}
+	}
+	if c.lost || isUnread {
+		gaps = append(gaps, st.suspect(&missedChanges{isCertain: c.lost})...)
+	}
+	return slices.Concat(events, st.verify(ctx), gaps)
 }
 
 // changesIn returns the events for the changes that the viewer may see in a channel.
@@ -154,7 +175,7 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 			seen, gone = seen[1:], gone[1:]
 			continue
 		}
-		post, _ := items[0].(*social.Post)
+		post, _ := items[0].item.(*social.Post)
 		switch items = items[1:]; {
 		case e.change.Kind == KindUpdated:
 			events = append(events, st.edit(ch, e.ID, post)...)
@@ -168,7 +189,7 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 // deletion returns the events for a deleted post or, if id is another, for a repost of it. seen says
 // whether the post passed the channel's filter.
 func (st *Stream) deletion(ch channel, id string, gone social.Post, seen bool) []Event {
-	if !ch.shown.remove(id) && (id != gone.ID || !seen || !ch.includes(&gone)) {
+	if wasShown := ch.shown.remove(id) && ch.shown.isExact(); !wasShown && (id != gone.ID || !seen || !ch.includes(&gone)) {
 		return nil
 	}
 	if gone.RepostOf != "" {
@@ -184,7 +205,7 @@ func (st *Stream) deletion(ch channel, id string, gone social.Post, seen bool) [
 // edit returns the events for an edited post, which is nil if the channel does not have it now.
 func (st *Stream) edit(ch channel, id string, post *social.Post) (events []Event) {
 	switch {
-	case post == nil && ch.shown.remove(id):
+	case post == nil && ch.shown.isExact() && ch.shown.remove(id):
 		ch.shown.invalidate() // a repost may take its place
 		return []Event{st.event(ch, KindDeleted, social.PostDeleted{ID: id})}
 	case post == nil:
@@ -193,6 +214,7 @@ func (st *Stream) edit(ch channel, id string, post *social.Post) (events []Event
 		ch.shown.add(post, true)
 		events = append(events, st.event(ch, KindPost, post))
 	}
+	ch.shown.update(post)
 	return append(events, st.event(ch, KindUpdated, post))
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
@@ -23,10 +24,14 @@ type channel struct {
 	filter social.PostFilter
 	// members holds the authors of a list channel. It is nil for other channels.
 	members map[string]bool
-	// shown is set for a concise channel whose client applies deletions.
+	// shown is set for a channel of posts whose client applies deletions or edits.
 	shown *shown
 	// sent is set for home and for a public channel. Each has its own, since they share posts.
 	sent *sentSet
+	// unsent holds the entries whose items could not be read, and resumeFrom the list's vector before the first of them.
+	unsent     []entry
+	resumeFrom *causal.Vector
+	hasDropped bool // unsent was full
 }
 
 // concisePrefix, before the name of a timeline's channel, selects posts as social.PostFilter.Concise does.

@@ -19,6 +19,7 @@ type feed struct {
 	list    list
 	tails   []*tail
 	since   time.Time // when it began
+	oldest  time.Time // for home and public: of the posts that have arrived or were missed, and are not known to be sent
 	authors []string  // that a home timeline follows
 
 	// ring holds the newest entries in order of arrival, and end is the position after
@@ -51,6 +52,13 @@ func (f *feed) append(added []entry, lost bool) {
 	}
 	for _, t := range f.tails {
 		t.wake()
+	}
+}
+
+// expect records that there may be new posts from a time on. The zero time means none.
+func (f *feed) expect(from time.Time) {
+	if !from.IsZero() && (f.oldest.IsZero() || from.Before(f.oldest)) {
+		f.oldest = from
 	}
 }
 

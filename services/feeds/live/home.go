@@ -3,6 +3,7 @@ package live
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/zeebo/xxh3"
 
@@ -30,14 +31,16 @@ type homes struct {
 func (hs *homes) add(n notice) {
 	for f := range hs.byAuthor[xxh3.HashString(n.list.Owner)] {
 		if n.readers.Include(f.list.Owner) {
+			f.expect(n.made)
 			f.append([]entry{{ID: n.entry.ID}}, false)
 		}
 	}
 }
 
 // missed makes all streams read their timelines.
-func (hs *homes) missed() {
+func (hs *homes) missed(since time.Time) {
 	for f := range hs.all {
+		f.expect(since)
 		f.append(nil, true)
 	}
 }
@@ -139,6 +142,20 @@ func (st *Stream) sendMissing(found []entry) {
 	sent := st.channels[st.home].sent
 	missed := len(found) == maxEntries && sent.lacks(found[0].ID)
 	st.s.hub.setBacklog(st.mains[st.home], sent.lacking(found), missed)
+}
+
+// hasPassedLatePost reports, once the stream has caught up with home, whether a new post may be older than all that
+// it remembers. Such a post is not sent. isReported means that the client has just been told of a gap.
+func (st *Stream) hasPassedLatePost(t *tail, isReported bool) bool {
+	h := st.s.hub
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	oldest := t.feed.oldest
+	if oldest.IsZero() || !isReported && (t.pos < t.feed.end || len(t.backlog) > 0) {
+		return false
+	}
+	t.feed.oldest = time.Time{}
+	return !isReported && oldest.UnixMilli() < st.channels[st.home].sent.from
 }
 
 // recoverHome replaces a delivery of home's feed before which entries were lost by what the timeline has.

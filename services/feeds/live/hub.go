@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -26,6 +27,7 @@ type hub struct {
 	dirty       []*feed               // to be read
 	failed      []*feed               // to be read again at the next tick
 	counted     map[string]causal.Dot // posts whose counts changed, with the last write that changed them
+	unseen      *missedChanges        // since the last tick, or nil
 	rescan      bool                  // public may have missed posts
 	rescanLater bool                  // like rescan, but at the next tick
 	flowing     chan struct{}         // closed once the change stream is followed; nil while nobody needs it
@@ -184,6 +186,10 @@ func (h *hub) onTick() {
 	h.failed = nil
 	h.rescan, h.rescanLater = h.rescan || h.rescanLater, false
 	h.flushCounts()
+	if h.unseen != nil {
+		h.broadcast(change{Kind: KindGap, missed: h.unseen})
+		h.unseen = nil
+	}
 	if len(h.dirty) > 0 || h.rescan {
 		signal(h.work)
 	}
@@ -238,10 +244,18 @@ func (h *hub) finish(f *feed, err error) {
 	}
 }
 
+// scanDepth returns the number of rows in which to look for new ones. Those from the other side of a split may be far down.
+func (h *hub) scanDepth() int {
+	if h.cfg.StableFor() < healTime {
+		return social.MaxNotifications
+	}
+	return maxEntries
+}
+
 // read adds new entries of a list to its feed.
 func (h *hub) read(ctx context.Context, f *feed) error {
 	h.mu.Lock()
-	seen, limit, wakes, need := f.now, maxEntries, f.wakes, f.need
+	seen, limit, wakes, need := f.now, h.scanDepth(), f.wakes, f.need
 	current := h.feeds[f.list] == f
 	h.mu.Unlock()
 	if !current {
@@ -264,8 +278,8 @@ func (h *hub) read(ctx context.Context, f *feed) error {
 	if f.wakes == wakes {
 		f.need = nil
 	}
-	if limit == maxEntries && len(rows) > 0 {
-		f.append(entriesOf(rows), len(rows) == maxEntries)
+	if limit > 1 && len(rows) > 0 {
+		f.append(entriesOf(rows), len(rows) >= maxEntries)
 	}
 	f.setVector(now)
 	return nil

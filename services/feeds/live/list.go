@@ -1,6 +1,8 @@
 package live
 
 import (
+	"time"
+
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
@@ -53,6 +55,8 @@ type entry struct {
 	Dot causal.Dot
 	// change is set if the entry is a change to a post instead of a new post.
 	change *change
+	// tried is when a stream first failed to send it, if it has.
+	tried *time.Time
 }
 
 // entriesOf converts rows, newest first, to entries, oldest first.

@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -27,6 +28,7 @@ type notice struct {
 	list    list
 	entry   entry
 	readers schema.Readers // for an author's posts
+	made    time.Time      // of such a post, if it is new
 }
 
 // inbox passes notices from the store, which must not wait, to the hub.
@@ -67,12 +69,14 @@ func (s *Service) Listen(e store.Event) {
 		case k.Family == schema.FamilyPost && isNew(row.Row, e.Dot):
 			in.add(notice{list: public, entry: entry{ID: k.Sort}})
 		case k.Family == schema.FamilyAuthorPost:
-			in.add(notice{listOf(k), entry{ID: schema.Other(k), Dot: e.Dot}, schema.ReadersOf(row)})
+			in.add(notice{listOf(k), entry{ID: schema.Other(k), Dot: e.Dot}, schema.ReadersOf(row), madeAt(row, e.Dot)})
+		case isLateDeletion(e, row) && s.cfg.StableFor() < healTime: // otherwise its account is deleted, or it has expired
+			in.add(notice{list: changed, entry: entry{change: &change{Kind: KindGap, Post: k.Sort}}})
 		case followed(k.Family):
 			in.add(notice{list: listOf(k), entry: entry{Dot: e.Dot}})
 		}
 		if c, ok := changeOf(e, row); ok {
-			in.add(notice{list: changed, entry: entry{ID: c.Post, change: &c}})
+			in.add(notice{list: listOfChange(c.Kind), entry: entry{ID: c.Post, change: &c}})
 		}
 	}
 }
@@ -81,6 +85,16 @@ func (s *Service) Listen(e store.Event) {
 func isNew(post crdt.Row, dot causal.Dot) bool {
 	_, imported := post.Field(schema.FieldImported)
 	return !imported && !schema.IsSet(post, schema.FieldRestoredBy) && slices.ContainsFunc(post.Births, func(b crdt.Birth) bool { return b.Dot == dot })
+}
+
+// madeAt returns the time of the post in an author's list, if a write has created it at about that time. One that was
+// imported or fetched is older than its write.
+func madeAt(listed store.Entry, dot causal.Dot) time.Time {
+	at := social.TimeOf(schema.Other(listed.Key))
+	if b, ok := listed.Row.First(); ok && b.Dot == dot && b.Time.Time().Sub(at) < overlap {
+		return at
+	}
+	return time.Time{}
 }
 
 // takeNotices passes notices to their feeds until ctx ends.
@@ -97,7 +111,8 @@ func (h *hub) takeNotices(ctx context.Context) {
 			h.take(n)
 		}
 		if dropped {
-			h.missed(func(store.Partition) bool { return true })
+			h.missed(func(store.Partition) bool { return true }, time.Time{})
+			h.broadcast(change{Kind: KindGap, missed: &missedChanges{isCertain: true}})
 		}
 		h.mu.Unlock()
 	}
@@ -112,19 +127,22 @@ func (h *hub) take(n notice) {
 	case f == nil:
 	case n.list == public:
 		h.publish([]entry{n.entry}, false)
-	case n.list == changed:
+	case n.entry.change != nil:
 		h.takeChange(*n.entry.change)
 	default:
 		h.markDirty(f, n.entry.Dot)
 	}
 }
 
-// missed makes the feeds look for entries in partitions whose changes may not all have arrived. The caller
-// holds h.mu.
-func (h *hub) missed(in func(store.Partition) bool) {
+// missed makes the feeds look for entries in partitions whose changes may not all have arrived. since, if not zero, is
+// when that began. The caller holds h.mu.
+func (h *hub) missed(in func(store.Partition) bool, since time.Time) {
+	if f := h.feeds[public]; f != nil {
+		f.expect(since)
+	}
 	h.rescan = true
 	signal(h.work)
-	h.homes.missed()
+	h.homes.missed(since)
 	for l, f := range h.feeds {
 		if !l.spans() && in(h.cfg.Ring.PartitionOf(l.Slot)) {
 			h.markDirty(f, causal.Dot{})
@@ -147,20 +165,33 @@ func (h *hub) follow(ctx context.Context) {
 		close(flowing)
 		silent := make([]int, len(terms)) // the ticks for which each partition has had no term
 		for h.awaitTick(ctx) {
-			missed := make([]bool, len(terms))
-			for p, term := range h.cfg.Store.Follow(ctx) {
-				if silent[p]++; term != 0 {
-					missed[p], terms[p], silent[p] = term != terms[p], term, 0
-				} else {
-					missed[p] = silent[p]%pollTicks == 0
-				}
-			}
-			h.mu.Lock()
-			if slices.Contains(missed, true) {
-				h.missed(func(p store.Partition) bool { return missed[p] })
-			}
-			h.mu.Unlock()
+			h.compareTerms(terms, h.cfg.Store.Follow(ctx), silent)
 		}
+	}
+}
+
+// compareTerms looks for missed changes, and updates the last terms and the ticks without one.
+func (h *hub) compareTerms(last, terms []uint64, silent []int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	missed, longest := make([]bool, len(last)), 0
+	for p, term := range terms {
+		if silent[p]++; term == 0 {
+			missed[p] = silent[p]%pollTicks == 0
+			continue
+		}
+		if missed[p] = term != last[p]; missed[p] {
+			h.noteMissed(store.Partition(p), silent[p] > pollTicks)
+			longest = max(longest, silent[p])
+		}
+		last[p], silent[p] = term, 0
+	}
+	var since time.Time
+	if longest > 0 {
+		since = h.cfg.Now().Add(-time.Duration(longest+pollTicks) * tickInterval) // it takes a while to notice a failure
+	}
+	if slices.Contains(missed, true) {
+		h.missed(func(p store.Partition) bool { return missed[p] }, since)
 	}
 }
 

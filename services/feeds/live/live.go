@@ -17,6 +17,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // Posts renders posts.
@@ -83,6 +84,12 @@ type Config struct {
 	Posts     Posts
 	Inbox     Inbox
 	Timelines Timelines
+	// StableFor returns the time since a node last became reachable or unreachable, and Steady whether all have been
+	// reachable for a while. If they are nil, no node ever fails.
+	StableFor func() time.Duration
+	Steady    func() bool
+	// Watermarks are those of the lists. They may be nil.
+	Watermarks *watermark.Watermarks
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// MaxStreams is the maximum number of streams on this node. 0 means DefaultMaxStreams.
@@ -99,6 +106,9 @@ const DefaultMaxStreams = 16384
 func (c *Config) setDefaults() {
 	if c.Now == nil {
 		c.Now = time.Now
+	}
+	if c.StableFor == nil {
+		c.StableFor, c.Steady = func() time.Duration { return healTime }, func() bool { return true }
 	}
 	if c.MaxStreams == 0 {
 		c.MaxStreams = DefaultMaxStreams

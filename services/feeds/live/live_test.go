@@ -147,7 +147,7 @@ func newWorld(t testing.TB, nodes int, change func(*live.Config)) *world {
 	w := &world{Store: servicetest.New(nil), t: t, stop: cancel}
 	for range nodes {
 		timelines := timeline.New(timeline.Config{Rows: w, Versions: w, PartitionOf: w.PartitionOf})
-		cfg := live.Config{Store: w, Ring: w, Posts: w, Inbox: w, Timelines: timelines}
+		cfg := live.Config{Store: w, Ring: w, Posts: w, Inbox: w, Timelines: noPages{timelines}}
 		if change != nil {
 			change(&cfg)
 		}
@@ -438,4 +438,11 @@ func TestInvalidChannelsAreRejected(t *testing.T) {
 			t.Errorf("%s: %v", private, err)
 		}
 	}
+}
+
+// noPages has the ids of timelines, but no posts.
+type noPages struct{ *timeline.Service }
+
+func (noPages) Newest(context.Context, social.Identity, social.PostFilter, int) (none social.Page[*social.Post], _ error) {
+	return none, nil
 }

@@ -25,7 +25,7 @@ func (h *hub) publish(posts []entry, lost bool) {
 			added = append(added, e)
 		}
 	}
-	if len(added) > 0 {
+	if len(added) > 0 || lost {
 		f.append(added, lost)
 	}
 }
@@ -56,7 +56,9 @@ func (h *hub) scanPublic(ctx context.Context) {
 			fresh++
 		}
 	}
-	h.publish(found, full && fresh == len(found))
+	isBeyond := full && !f.oldest.IsZero() && f.oldest.Before(social.TimeOf(found[0].ID))
+	f.oldest = time.Time{}
+	h.publish(found, full && fresh == len(found) || isBeyond)
 }
 
 // newestPosts returns the newest posts of all partitions that are not older than a time,

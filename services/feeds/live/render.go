@@ -3,6 +3,7 @@ package live
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
@@ -10,36 +11,55 @@ import (
 	"grapevine/store"
 )
 
-// render returns the items for entries as the viewer sees them, nil for hidden ones. An entry may
-// arrive before most owners have the item that it refers to, so missing items are read again from
-// all owners.
-func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]any, error) {
+// rendered is the item of an entry as the viewer sees it.
+type rendered struct {
+	item      any  // nil if it is hidden, missing or unread
+	isMissing bool // no reachable owner has it
+	isUnread  bool // reading it has failed
+}
+
+// renderEach is like render, but an item that cannot be read fails no other.
+func (st *Stream) renderEach(ctx context.Context, ch channel, entries []entry) []rendered {
+	all, err := st.render(ctx, ch, entries)
+	switch half := len(entries) / 2; {
+	case err == nil:
+		return all
+	case half > 0 && errors.Is(err, store.ErrUnavailable) && ctx.Err() == nil:
+		return append(st.renderEach(ctx, ch, entries[:half]), st.renderEach(ctx, ch, entries[half:])...)
+	}
+	st.s.cfg.Logger.Debug("a stream could not read items; will retry", "list", ch.list, "error", err)
+	return slices.Repeat([]rendered{{isUnread: true}}, len(entries))
+}
+
+// render returns the items for entries. An entry may arrive before most owners have the item that it refers to, so
+// missing items are read again from all owners.
+func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]rendered, error) {
 	if len(entries) == 0 {
 		return nil, nil
 	}
-	ids := make([]string, len(entries))
+	ids, all := make([]string, len(entries)), make([]rendered, len(entries))
 	for i, e := range entries {
 		ids[i] = e.ID
 	}
 	items, missing, err := st.load(ctx, ch, ids)
+	for i, item := range items {
+		all[i].item = item
+	}
 	if err != nil || len(missing) == 0 {
-		return items, err
+		return all, err
 	}
 	wanted := make([]string, len(missing))
 	for i, at := range missing {
 		wanted[i] = ids[at]
 	}
-	found, _, err := st.load(consistency.Everyone(ctx), ch, wanted)
-	if errors.Is(err, store.ErrUnavailable) {
-		return items, nil
-	}
+	found, stillMissing, err := st.load(consistency.Everyone(ctx), ch, wanted)
 	if err != nil {
 		return nil, err
 	}
 	for i, at := range missing {
-		items[at] = found[i]
+		all[at] = rendered{item: found[i], isMissing: found[i] == nil && slices.Contains(stillMissing, i)}
 	}
-	return items, nil
+	return all, nil
 }
 
 // load returns the items, and the indexes of those that may be missing or incomplete only because

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/services/social"
 )
 
 // resume fills the tail's backlog with the rows added to its list between t.seen and the
@@ -15,14 +16,14 @@ func (h *hub) resume(ctx context.Context, t *tail) error {
 		return err
 	}
 	for {
-		rows, now, err := h.cfg.Store.ScanUnseen(ctx, t.feed.list.newest(maxEntries), t.seen)
+		rows, now, err := h.cfg.Store.ScanUnseen(ctx, t.feed.list.newest(social.MaxNotifications), t.seen)
 		if err != nil {
 			return err
 		}
 		if now.Covers(from) { // otherwise the answering owner lacks writes that the feed has seen
 			h.mu.Lock()
 			defer h.mu.Unlock()
-			t.backlog, t.backlogSeen, t.missed, t.held = entriesOf(rows), now, len(rows) == maxEntries, false
+			t.backlog, t.backlogSeen, t.missed, t.held = entriesOf(rows[:min(len(rows), maxEntries)]), now, len(rows) >= maxEntries, false
 			t.wake()
 			return nil
 		}

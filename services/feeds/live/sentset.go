@@ -50,9 +50,12 @@ func (g *sentSet) since() time.Time {
 
 // lacks reports whether a post still has to be sent.
 func (g *sentSet) lacks(id string) bool {
-	p := sentPostOf(id)
-	_, has := slices.BinarySearchFunc(g.posts, p, sentPost.compare)
-	return p.ms >= g.from && !has
+	return social.TimeOf(id).UnixMilli() >= g.from && !g.has(id)
+}
+
+func (g *sentSet) has(id string) bool {
+	_, has := slices.BinarySearchFunc(g.posts, sentPostOf(id), sentPost.compare)
+	return has
 }
 
 // lacking returns the entries that still have to be sent, each once.

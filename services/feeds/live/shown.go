@@ -14,27 +14,59 @@ import (
 )
 
 const (
-	// maxShown is the number of posts that a stream remembers of a concise channel.
+	// maxShown is the number of posts that a stream remembers of a channel.
 	maxShown = 100
 	// reloaded is the number of posts that it reads of the channel's timeline.
 	reloaded = 40
 )
 
-// shown is the top of a concise timeline as the client has it: the first page when the stream began,
-// with the events since. It lets the stream report posts that appear or disappear for another reason
-// than being created or deleted. A nil *shown remembers nothing.
+// shown is the top of a timeline as the client has it: the first page when the stream began,
+// with the events since. It lets the stream find the changes that it has missed. A nil *shown remembers nothing.
 type shown struct {
 	posts []shownPost // newest first
 	floor string      // it knows all posts with a greater id
+	// exact makes the stream also report posts that appear or disappear for another reason than being created or deleted.
+	exact bool
 	// stale means that the timeline may differ, and is to be reloaded, though not before retry.
 	stale bool
 	retry time.Time
 }
 
 type shownPost struct {
-	id      string
-	subject string // the original of a repost, otherwise id
-	sent    bool   // in an event
+	id        string
+	subject   string // the original of a repost, otherwise id
+	sent      bool   // in an event
+	edited    int64  // the time of the subject's version, 0 for the first
+	isSuspect bool   // it may have changed without an event
+}
+
+func (s *shown) isExact() bool { return s != nil && s.exact }
+
+func editOf(p *social.Post) int64 {
+	if at := cmp.Or(p.Reposted, p).EditedAt; at != nil {
+		return at.UnixMicro()
+	}
+	return 0
+}
+
+// update records the version of a post, and reports whether another was shown.
+func (s *shown) update(p *social.Post) (isOther bool) {
+	if s == nil {
+		return false
+	}
+	if i, has := s.find(p.ID); has {
+		isOther, s.posts[i].edited = s.posts[i].edited != editOf(p), editOf(p)
+	}
+	return isOther
+}
+
+func (s *shown) suspects() (all []entry) {
+	for i := 0; s != nil && i < len(s.posts); i++ {
+		if s.posts[i].isSuspect {
+			all = append(all, entry{ID: s.posts[i].id})
+		}
+	}
+	return all
 }
 
 func (s *shown) find(id string) (int, bool) {
@@ -43,7 +75,7 @@ func (s *shown) find(id string) (int, bool) {
 
 // lacks reports whether the client is known not to have a post.
 func (s *shown) lacks(id string) bool {
-	if s == nil || id <= s.floor {
+	if !s.isExact() || id <= s.floor {
 		return false
 	}
 	_, has := s.find(id)
@@ -60,7 +92,7 @@ func (s *shown) add(p *social.Post, sent bool) (repeated bool) {
 	subject := cmp.Or(p.RepostOf, p.ID)
 	// Entries can arrive in any order, so this one may turn a later repost into a repeat.
 	s.stale = s.stale || slices.ContainsFunc(s.posts, func(other shownPost) bool { return other.subject == subject })
-	if s.posts = slices.Insert(s.posts, i, shownPost{p.ID, subject, sent}); len(s.posts) > maxShown {
+	if s.posts = slices.Insert(s.posts, i, shownPost{id: p.ID, subject: subject, sent: sent, edited: editOf(p)}); len(s.posts) > maxShown {
 		s.floor, s.posts = max(s.floor, s.posts[maxShown].id), s.posts[:maxShown]
 	}
 	return false
@@ -87,7 +119,7 @@ func (s *shown) invalidate() {
 
 // withReposts returns changes with each edit and deletion repeated for the shown reposts of its post.
 func (s *shown) withReposts(changes []entry) []entry {
-	if s == nil {
+	if !s.isExact() {
 		return changes
 	}
 	all := slices.Clip(changes)
@@ -101,17 +133,19 @@ func (s *shown) withReposts(changes []entry) []entry {
 	return all
 }
 
-// beginShown reads the first page of each concise channel, if the client applies deletions.
+// beginShown reads the first page of each channel of posts, if the client applies deletions or edits.
 func (st *Stream) beginShown(ctx context.Context) {
 	for i, ch := range st.channels {
-		if !ch.filter.Concise || !st.wants(KindPost) || !st.wants(KindDeleted) {
+		if ch.kind != KindPost || !st.wants(KindUpdated) && !st.wants(KindDeleted) {
 			continue
 		}
-		s := &shown{floor: schema.Earliest(st.s.cfg.Now())}
+		s := &shown{floor: schema.Earliest(st.s.cfg.Now()), exact: ch.filter.Concise && st.wants(KindPost) && st.wants(KindDeleted)}
+		if st.channels[i].shown = s; ch.name == "direct" { // it has no timeline
+			continue
+		}
 		if page, err := st.s.cfg.Timelines.Newest(ctx, st.who, ch.filter, reloaded); err == nil { // otherwise it begins with the present
 			s.addPage(page)
 		}
-		st.channels[i].shown = s
 	}
 }
 
@@ -127,7 +161,7 @@ func (s *shown) addPage(page social.Page[*social.Post]) {
 // reloadStale returns the events that bring the client's stale timelines up to date.
 func (st *Stream) reloadStale(ctx context.Context) (events []Event) {
 	for _, ch := range st.channels {
-		if ch.shown == nil || !ch.shown.stale || st.s.cfg.Now().Before(ch.shown.retry) {
+		if !ch.shown.isExact() || !ch.shown.stale || st.s.cfg.Now().Before(ch.shown.retry) {
 			continue
 		}
 		found, err := st.reload(ctx, ch)

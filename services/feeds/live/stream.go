@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // Kind is the type of an event.
@@ -70,7 +70,8 @@ type Stream struct {
 	kinds     []Kind           // requested events, besides open, gap and closed
 	mains     []*tail          // one per channel, in the same order
 	actions   []action         // already notified, oldest first
-	changes   *tail            // tail of changed, nil if the stream wants no changes
+	changes   []*tail          // of changed and counted, as far as the stream wants them
+	retryAt   time.Time        // zero unless something could not be read
 	sources   map[source]*tail // followed hashtags of home, and members of lists
 	refreshed time.Time        // when sources were last read
 	sent      []string         // the latest posts of home, which several sources may have
@@ -171,8 +172,8 @@ func (st *Stream) Close() {
 	for _, t := range st.sources {
 		st.s.hub.leave(t)
 	}
-	if st.changes != nil {
-		st.s.hub.leave(st.changes)
+	for _, t := range st.changes {
+		st.s.hub.leave(t)
 	}
 	st.mains, st.sources, st.changes = nil, nil, nil
 	h := st.s.hub
@@ -189,8 +190,11 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 	if err := h.awaitFlow(ctx); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(optionalKinds, st.wants) {
-		st.changes, _ = h.join(changed, st.w, 0, nil)
+	for _, l := range []list{changed, counted} {
+		if slices.ContainsFunc(optionalKinds, func(k Kind) bool { return st.wants(k) && listOfChange(k) == l }) {
+			t, _ := h.join(l, st.w, 0, nil)
+			st.changes = append(st.changes, t)
+		}
 	}
 	var resumed []*tail
 	for i, c := range st.channels {
@@ -232,6 +236,9 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 		return err
 	}
 	st.beginShown(ctx)
+	if w := st.s.cfg.Watermarks; w != nil { // so that a page that is read afterwards has all that the stream will not send
+		w.Await(ctx, watermark.Notifications, w.Now(), true)
+	}
 	st.queueOpenEvent()
 	return nil
 }
@@ -270,7 +277,7 @@ func (st *Stream) cursor() string {
 	h.mu.Lock()
 	for i, t := range st.mains {
 		if ch := st.channels[i]; i != st.home {
-			c[ch.key()] = mark{seen: t.seen, sent: ch.sent}
+			c[ch.key()] = mark{seen: cmp.Or(ch.resumeFrom, t.seen), sent: ch.sent}
 		} else {
 			c[ch.setKey()] = mark{sent: ch.sent}
 		}
@@ -309,6 +316,11 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 		if events := st.reloadStale(ctx); len(events) > 0 {
 			return events, nil
 		}
+		if !st.retryAt.IsZero() && !time.Now().Before(st.retryAt) {
+			if events := st.retry(ctx); len(events) > 0 {
+				return events, nil
+			}
+		}
 		if t, c := h.next(st.w, batch); t != nil {
 			events, err := st.take(ctx, t, c)
 			if err != nil || len(events) > 0 {
@@ -316,8 +328,13 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 			}
 			continue
 		}
+		var retry <-chan time.Time
+		if !st.retryAt.IsZero() {
+			retry = time.After(time.Until(st.retryAt))
+		}
 		select {
 		case <-st.w.woken:
+		case <-retry:
 		case <-h.drained:
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -329,8 +346,8 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 // retries later.
 func (st *Stream) take(ctx context.Context, t *tail, c delivery) ([]Event, error) {
 	h := st.s.hub
-	if t == st.changes {
-		return st.takeChanges(ctx, t, c)
+	if slices.Contains(st.changes, t) {
+		return st.takeChanges(ctx, t, c), nil
 	}
 	ch := st.channels[t.tag]
 	if !st.wants(ch.kind) {
@@ -344,19 +361,25 @@ func (st *Stream) take(ctx context.Context, t *tail, c delivery) ([]Event, error
 		}
 		return nil, nil
 	}
-	entries, reads := c.entries, ctx
-	if isHome || ch.list == public { // the change stream has put the posts into the cache too
-		entries, reads = ch.sent.lacking(entries), consistency.Brief(ctx)
+	if isHome || ch.list == public {
+		c.entries = ch.sent.lacking(c.entries)
 	}
-	items, err := st.render(reads, ch, entries)
-	if err != nil {
-		return nil, st.retryLater(ctx, t, err)
+	h.mu.Lock()
+	seen := t.seen
+	h.mu.Unlock()
+	events := st.send(ctx, int(t.tag), c.entries, seen, c.gap)
+	if h.advance(t, c); isHome && st.hasPassedLatePost(t, c.gap) {
+		events = append(events, st.gap(ch, ""))
 	}
-	for i := 0; isHome && i < len(entries); i++ {
-		ch.sent.keep(entries[i].ID)
+	return st.withID(events), nil
+}
+
+// withID gives the last event the stream's position.
+func (st *Stream) withID(events []Event) []Event {
+	if len(events) > 0 {
+		events[len(events)-1].ID = st.cursor()
 	}
-	h.advance(t, c)
-	return st.events(ch, int(t.tag), entries, items, c.gap), nil
+	return events
 }
 
 func (st *Stream) retryLater(ctx context.Context, t *tail, err error) error {
@@ -383,11 +406,7 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 		}
 	}
 	if gap {
-		st.s.metrics.gaps.Inc()
-		events = slices.Insert(events, 0, gapEvent(ch, first))
-	}
-	if len(events) > 0 {
-		events[len(events)-1].ID = st.cursor()
+		events = slices.Insert(events, 0, st.gap(ch, first))
 	}
 	return events
 }
@@ -406,9 +425,10 @@ func (st *Stream) event(ch channel, kind Kind, data any) Event {
 	return Event{Kind: kind, Channel: ch.name, Data: data}
 }
 
-// gapEvent returns an event that reports skipped items before the one with the id first, which may
+// gap returns an event that reports skipped items before the one with the id first, which may
 // be empty.
-func gapEvent(ch channel, first string) Event {
+func (st *Stream) gap(ch channel, first string) Event {
+	st.s.metrics.gaps.Inc()
 	data := social.StreamGap{Before: first, Detail: "items were skipped; fetch them from the list"}
 	return Event{Kind: KindGap, Channel: ch.name, Data: data}
 }

@@ -10,6 +10,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 func channelOf(name string) (string, error) {
@@ -47,6 +48,7 @@ func (s *Service) History(ctx context.Context, viewer social.Identity, channel s
 			return s.messages(ctx, viewer, channel, ids, func(i int) crdt.Row { return rows[ids[i]] })
 		},
 		Hidden: func(m social.ChannelMessage) bool { return m.ID == "" },
+		Polled: paging.Polled{Watermarks: s.watermarks, Depth: watermark.Derived, Reader: viewer.User},
 		Since:  s.now().Add(-social.ChannelHistory),
 	}.Page(ctx, pageReq)
 }

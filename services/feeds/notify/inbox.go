@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -29,7 +31,15 @@ func (e entry) showsOthersPost() bool {
 // inbox returns the notifications of who, newest first: all, whose number is bounded, or
 // only the unread ones.
 func (s *Service) inbox(ctx context.Context, who social.Identity, unreadOnly bool) ([]entry, error) {
-	rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, "", true, social.MaxNotifications))
+	return s.inboxBelow(ctx, who, unreadOnly, paging.Polled{})
+}
+
+// inboxBelow is inbox up to a watermark.
+func (s *Service) inboxBelow(ctx context.Context, who social.Identity, unreadOnly bool, polled paging.Polled) ([]entry, error) {
+	rows, err := paging.BelowWatermark(ctx, polled, func(e store.Entry) string { return schema.Other(e.Key) }, "", true, social.MaxNotifications,
+		func(after string, limit int) ([]store.Entry, error) {
+			return s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, after, true, limit))
+		})
 	if err != nil {
 		return nil, fmt.Errorf("read notifications of %s: %w", who.User, err)
 	}
@@ -110,8 +120,11 @@ func (s *Service) unmuted(ctx context.Context, who social.Identity, all []entry)
 	if len(all) == 0 {
 		return nil, nil
 	}
-	since, err := s.posts.MutedSince(ctx, who, postsOf(all))
-	if err != nil || since == nil {
+	since, err := paging.Reachable(ctx, postsOf(all), func(ctx context.Context, ids []string) ([]time.Time, error) {
+		since, err := s.posts.MutedSince(ctx, who, ids) // nil if no thread is muted
+		return append(since, make([]time.Time, len(ids)-len(since))...), err
+	})
+	if err != nil {
 		return all, err
 	}
 	var kept []entry

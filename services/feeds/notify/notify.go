@@ -14,8 +14,10 @@ import (
 	"errors"
 	"time"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // Posts renders posts.
@@ -60,12 +62,16 @@ type Config struct {
 	Screen func(ctx context.Context, field string, texts ...string) error
 	// HasFederated reports whether other servers may have caused notifications. Nil means no.
 	HasFederated func(context.Context) bool
+	// Watermarks, which may be nil, are told of new ids, and bound the pages.
+	Watermarks *watermark.Watermarks
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
 
 // Service implements notifications and channels. It is safe for concurrent use.
 type Service struct {
+	watermarks *watermark.Watermarks
+
 	rows      store.Rows
 	posts     Posts
 	users     Directory
@@ -89,7 +95,7 @@ func New(cfg Config) *Service {
 	}
 	return &Service{
 		rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, now: cfg.Now,
-		hasFederated: cfg.HasFederated,
+		hasFederated: cfg.HasFederated, watermarks: cfg.Watermarks,
 	}
 }
 
@@ -107,9 +113,22 @@ func (s *Service) hidden(ctx context.Context, who social.Identity, accounts []st
 	if err != nil {
 		return nil, err
 	}
-	withheld, err := s.posts.Withheld(ctx, who, accounts)
+	withheld := map[string]bool{}
+	shown, err := paging.Reachable(ctx, accounts, func(ctx context.Context, ids []string) ([]bool, error) {
+		some, err := s.posts.Withheld(ctx, who, ids)
+		shown := make([]bool, len(ids))
+		for i, id := range ids {
+			shown[i] = !some[id]
+		}
+		return shown, err
+	})
 	if err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return nil, err
+	}
+	for i, isShown := range shown {
+		if !isShown {
+			withheld[accounts[i]] = true
+		}
 	}
 	muted, err := mutes(ctx, who.User, accounts)
 	return func(account string) bool { return blocked[account] || withheld[account] || muted[account] }, err

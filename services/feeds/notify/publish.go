@@ -12,12 +12,14 @@ import (
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // Publish publishes a message to a channel as who. Fan-out adds it to the channel a
 // moment later. If n has a Key with which who has already published, Publish returns that
 // message instead.
 func (s *Service) Publish(ctx context.Context, who social.Identity, n social.NewChannelMessage) (social.ChannelMessage, error) {
+	defer s.watermarks.Begin(watermark.Writing).End()
 	m, err := s.compose(who, n)
 	if err == nil {
 		_, err = s.accessibleChannel(ctx, who, m.Channel)

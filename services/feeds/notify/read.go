@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -125,7 +126,7 @@ func (s *Service) unread(ctx context.Context, who social.Identity, all []entry, 
 				n++
 			}
 		}
-		seen, err := s.posts.Seen(ctx, viewer, posts, notified)
+		seen, err := s.seen(ctx, viewer, posts)
 		if err != nil {
 			return 0, err
 		}
@@ -137,4 +138,11 @@ func (s *Service) unread(ctx context.Context, who social.Identity, all []entry, 
 		all = all[at:]
 	}
 	return min(n, limit), nil
+}
+
+// seen reports for each post whether a notification may show it.
+func (s *Service) seen(ctx context.Context, viewer social.Identity, posts []string) ([]bool, error) {
+	return paging.Reachable(ctx, posts, func(ctx context.Context, ids []string) ([]bool, error) {
+		return s.posts.Seen(ctx, viewer, ids, notified)
+	})
 }

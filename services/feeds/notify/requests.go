@@ -39,7 +39,7 @@ func (s *Service) requests(ctx context.Context, who social.Identity) (items, err
 		return nil, err
 	}
 	all = slices.DeleteFunc(all, func(e entry) bool { return !e.filtered || !e.showsOthersPost() })
-	seen, err := s.posts.Seen(ctx, admitting(who, all), postsOf(all), notified)
+	seen, err := s.seen(ctx, admitting(who, all), postsOf(all))
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // shown is a notification in its API form. The ID is empty if none of it is visible.
@@ -26,7 +27,9 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 	if err := loggedIn(who, "see your notifications"); err != nil {
 		return none, err
 	}
-	all, err := s.inbox(ctx, who, false)
+	polled := paging.Polled{Watermarks: s.watermarks, Depth: watermark.Notifications}
+	polled.AwaitCursor(ctx, pageReq.Cursor)
+	all, err := s.inboxBelow(ctx, who, false, polled)
 	if err != nil {
 		return none, err
 	}

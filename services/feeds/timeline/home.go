@@ -10,6 +10,7 @@ import (
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
+	"grapevine/store/watermark"
 )
 
 // Home lists the posts of the accounts that who follows, who's own, and the public posts
@@ -19,7 +20,17 @@ func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFi
 		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your home timeline")
 	}
 	f.Followed = true
-	return s.page(ctx, who, f, pageReq, func(ctx context.Context, u *union) error { return s.home(ctx, who, u) })
+	if s.prefetcher != nil {
+		reads := schema.ReaderRows(who.User)
+		slices.Reverse(reads) // the first decides whether they are fetched, and others' pages cache the account
+		own := schema.Of(schema.FamilyAuthorPost, who.User, "", true, min(max(pageReq.Limit, 1), social.MaxPage)+1)
+		s.prefetcher.Prefetch(ctx, append(reads, store.RangeRead(own)))
+	}
+	depth := watermark.Posts
+	if tags, _ := s.posts.FollowedTags(ctx, who); len(tags) > 0 { // home reports the error
+		depth = watermark.Derived
+	}
+	return s.page(ctx, who, f, pageReq, depth, func(ctx context.Context, u *union) error { return s.home(ctx, who, u) })
 }
 
 // Followed returns the accounts that a reader follows. The caller must not modify them.
@@ -41,11 +52,6 @@ func (s *Service) NewestFollowed(ctx context.Context, reader string, limit int) 
 
 // home adds the posts of a home timeline.
 func (s *Service) home(ctx context.Context, who social.Identity, u *union) error {
-	if s.prefetcher != nil {
-		reads := schema.ReaderRows(who.User)
-		slices.Reverse(reads) // the first decides whether they are fetched, and others' pages cache the account
-		s.prefetcher.Prefetch(ctx, append(reads, store.RangeRead(u.of(schema.FamilyAuthorPost, who.User))))
-	}
 	if err := s.byAuthors(ctx, who.User, u); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 )
 
 // List lists the posts by members of one of who's lists, as far as who may see them.
@@ -22,7 +23,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, list string, f 
 	if err != nil {
 		return none, err
 	}
-	return s.page(ctx, who, f, pageReq, fill)
+	return s.page(ctx, who, f, pageReq, watermark.Posts, fill)
 }
 
 // members returns the ids of a list's members, or NotFound.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/social"
 )
 
@@ -72,7 +73,7 @@ func (s *Service) showingBefore(ctx context.Context, viewer social.Identity, f s
 	}
 	ids := slices.DeleteFunc(u.ids, func(id string) bool { return id < oldest })
 	slices.Reverse(ids)
-	shows, err := s.posts.Originals(ctx, ids)
+	shows, err := paging.Reachable(ctx, ids, s.posts.Originals)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
+	"grapevine/store/watermark"
 )
 
 // Posts turns references into posts.
@@ -42,6 +43,8 @@ type Config struct {
 	PartitionOf func(store.Slot) store.Partition
 	// Prefetcher, which may be nil, fetches the rows of a page with one request per owner.
 	Prefetcher store.Prefetcher
+	// Watermarks, which may be nil, bound the pages.
+	Watermarks *watermark.Watermarks
 	// HasFederated reports whether there may be posts of other servers. Nil means never.
 	HasFederated func(context.Context) bool
 }
@@ -54,6 +57,7 @@ type Service struct {
 	partitionOf func(store.Slot) store.Partition
 	views       *memo.Memo[*view]
 	arrivals    arrivals
+	watermarks  *watermark.Watermarks
 	prefetcher  store.Prefetcher // may be nil
 
 	hasFederated func(context.Context) bool // may be nil
@@ -63,6 +67,7 @@ type Service struct {
 func New(cfg Config) *Service {
 	s := &Service{
 		rows: cfg.Rows, posts: cfg.Posts, versions: cfg.Versions, partitionOf: cfg.PartitionOf, prefetcher: cfg.Prefetcher, hasFederated: cfg.HasFederated,
+		watermarks: cfg.Watermarks,
 	}
 	s.views = memo.New(cfg.Cache, memo.Func[*view]{Name: "homes", Compute: memo.Each(s.newView), Size: (*view).size})
 	return s
@@ -74,7 +79,7 @@ func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.Po
 		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your mentions")
 	}
 	f.Context = social.InNotifications
-	return s.page(ctx, who, f, pageReq, func(ctx context.Context, u *union) error {
+	return s.page(ctx, who, f, pageReq, watermark.Derived, func(ctx context.Context, u *union) error {
 		return s.read(ctx, u, u.of(schema.FamilyMentioned, who.User))
 	})
 }
@@ -86,7 +91,7 @@ func (s *Service) Tagged(ctx context.Context, viewer social.Identity, tag string
 		return social.Page[*social.Post]{}, social.InvalidField("tag", "must be letters, digits and _ in any script, not only digits, and at most %d characters", social.MaxTag)
 	}
 	f.Tag, f.Public = forms[0], true
-	return s.page(ctx, viewer, f, pageReq, func(ctx context.Context, u *union) error {
+	return s.page(ctx, viewer, f, pageReq, watermark.Derived, func(ctx context.Context, u *union) error {
 		lists := make([]store.Range, len(forms))
 		for i, form := range forms {
 			lists[i] = schema.TaggedWith(form, u.after, u.older, u.limit)
@@ -120,7 +125,7 @@ func (s *Service) scan(ctx context.Context, r store.Range) ([]store.Entry, error
 func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], store.Coverage, error) {
 	var coverage store.Coverage
 	f.Public = true
-	page, err := s.page(ctx, viewer, f, pageReq, func(ctx context.Context, u *union) error {
+	page, err := s.page(ctx, viewer, f, pageReq, watermark.Posts, func(ctx context.Context, u *union) error {
 		for _, index := range s.publicIndexes(ctx, f, u) {
 			entries, c, err := s.rows.ScanIndex(ctx, index)
 			if err != nil {
@@ -187,7 +192,7 @@ func (s *Service) entriesOf(ctx context.Context, who social.Identity, f social.P
 }
 
 // page returns a page of the posts whose ids fill adds to a union.
-func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, pageReq social.PageRequest, fill entries) (social.Page[*social.Post], error) {
+func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, pageReq social.PageRequest, depth watermark.Depth, fill entries) (social.Page[*social.Post], error) {
 	f.Unmuted = true
 	f, err := s.posts.Filter(ctx, f)
 	if err != nil {
@@ -215,5 +220,6 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 		},
 		Hidden: func(post *social.Post) bool { return post == nil },
 		Since:  f.Since, Until: f.Until,
+		Polled: paging.Polled{Watermarks: s.watermarks, Depth: depth, Reader: viewer.User, PartitionOf: s.partitionOf},
 	}.Page(ctx, pageReq)
 }

@@ -89,9 +89,7 @@ func TestFilesOfReportedPostAreKeptForModeratorsUntilReportCloses(t *testing.T) 
 // advanceClocks moves the clocks of all nodes forward, and lets the work that is then due run.
 func advanceClocks(w *simcluster.Simulation, d time.Duration) {
 	w.Settle()
-	for _, n := range w.Nodes {
-		n.Ahead.Add(int64(d))
-	}
+	w.SkipTime(d)
 	w.PostText("bob", 0, "time passes") // idle nodes poll less often
 	time.Sleep(time.Minute)
 }

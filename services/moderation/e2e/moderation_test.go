@@ -280,7 +280,7 @@ func TestANewAccountIsLimitedUntilItHasAHistory(t *testing.T) {
 		w.PostText("ada", 0, "one")
 		w.PostText("ada", 0, "two")
 		w.Refused(403, "2 times in 24 hours")(w.As("ada", 0).Post(ctx, client.NewPost{Text: "three"}))
-		w.Nodes[0].Ahead.Store(int64(49 * time.Hour))
+		w.SkipTime(49 * time.Hour)
 		w.Succeeds(w.As("ada", 0).Post(ctx, link))
 		for range 20 {
 			w.Equal("true", held("bob")) // equally old, but without a history

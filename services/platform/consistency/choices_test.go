@@ -12,9 +12,9 @@ import (
 // choices counts the places in services and node that choose a consistency level. Before you raise a
 // number, read "Consistency levels" in services/DESIGN.md.
 var choices = map[string]int{
-	"consistency.Brief":           4,
+	"consistency.Brief":           5,
 	"consistency.Confirm":         24,
-	"consistency.Everyone":        29,
+	"consistency.Everyone":        30,
 	"consistency.GetConfirmed":    13,
 	"consistency.Latest":          13,
 	"consistency.LatestOf":        2,
@@ -22,7 +22,7 @@ var choices = map[string]int{
 	"consistency.WriteEverywhere": 11,
 	"store.All":                   2,
 	"store.Everyone":              2,
-	"store.Quorum":                2,
+	"store.Quorum":                4,
 	"store.WaitCopies":            2,
 }
 

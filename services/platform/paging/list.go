@@ -44,7 +44,7 @@ type List[T any] struct {
 	// Load returns the item of each id, in a slice as long as ids.
 	Load func(ctx context.Context, ids []string) ([]T, error)
 	// Hidden reports whether an item from Load is left out: it is deleted, or this reader
-	// may not see it.
+	// may not see it. If Load reads rows, it must be true for the zero value.
 	Hidden func(T) bool
 }
 
@@ -70,7 +70,7 @@ func (l List[T]) page(ctx context.Context, pageReq social.PageRequest) (page soc
 		if err != nil {
 			return page, e, err
 		}
-		items, err := l.Load(ctx, ids)
+		items, err := Reachable(ctx, ids, l.Load)
 		if err != nil {
 			return page, e, err
 		}

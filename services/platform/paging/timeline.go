@@ -27,6 +27,7 @@ type Timeline[T any] struct {
 	// Since (inclusive) and Until (exclusive) bound the times of the ids. Zero means no
 	// bound.
 	Since, Until time.Time
+	Polled       Polled
 }
 
 // Page returns one page. The cursor is an id, to get older items, or newer followed by an
@@ -87,7 +88,8 @@ func (l Timeline[T]) scan(ctx context.Context, after string, older bool, limit i
 	case !older && after < from:
 		after = before(from)
 	}
-	ids, err := l.Scan(ctx, after, older, limit)
+	ids, err := BelowWatermark(ctx, l.Polled, func(id string) string { return id }, after, older, limit,
+		func(after string, limit int) ([]string, error) { return l.Scan(ctx, after, older, limit) })
 	if err != nil || from == "" && to == "" {
 		return ids, err
 	}

@@ -99,9 +99,11 @@ var (
 		Origin: source, Lifetime: never, Handler: nobody,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral})
 	FamilyIdempotency = family(Kind{Number: 9, Name: "idempotency keys", Key: Parts{userID("user"), label("key")},
-		Origin: source, Lifetime: withAccount, Handler: nobody,
+		Origin: source, Lifetime: withAccount, Handler: leader,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
-	FieldRepeated = field(Field{Number: 1, Name: "request repeated"}, FamilyIdempotency)
+	FieldRepeated   = field(Field{Number: 1, Name: "request repeated"}, FamilyIdempotency)
+	FieldAttempt    = field(Field{Number: 2, Name: "attempt", Feature: safeAdditions}, FamilyIdempotency)    // store.Request.Attempt
+	FieldUnanswered = field(Field{Number: 3, Name: "unanswered", Feature: safeAdditions}, FamilyIdempotency) // the ids of posts that no client was told of
 
 	FamilyReach = family(Kind{Number: 19, Name: "changes of visibility", Key: Parts{userID("user"), label("what")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange,

@@ -24,8 +24,8 @@ const (
 
 // Once makes a user's action happen only once per Idempotency-Key. The key's row is in the user's
 // slot, and is written atomically with whatever the action creates there. If two nodes that could
-// not reach each other accepted the same key, both results are kept, since there is no way to know
-// which one the client received.
+// not reach each other accepted the same key, both results are kept, unless one is a post
+// that is known to be unanswered. Fan-out removes that.
 type Once struct {
 	Rows  store.Rows
 	Now   func() time.Time
@@ -52,7 +52,7 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 	if err := CheckKey(o.Key); err != nil {
 		return none, err
 	}
-	made, failure := act(func(w *store.Write, id string) error { return o.remember(ctx, w, id) })
+	made, failure := attempt(ctx, o, act)
 	if failure == nil || errors.Is(failure, store.ErrDurability) || errors.Is(failure, store.ErrUncertain) {
 		return made, failure
 	}
@@ -64,6 +64,38 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 		return none, fmt.Errorf("look up an idempotency key: %w", err)
 	}
 	return conflictIfDeleted(find(ctx, id))
+}
+
+// markTime limits the write that marks a post as unanswered.
+const markTime = 5 * time.Second
+
+// attempt calls act. For a client's post it records which ids the client will not learn, and so can try again if the
+// coordinator is lost.
+func attempt[T any](ctx context.Context, o Once, act func(Remember) (T, error)) (T, error) {
+	var unanswered, last string
+	remember := func(w *store.Write, id string) error {
+		last = id
+		return o.remember(ctx, w, id, unanswered)
+	}
+	made, err := act(remember)
+	lease := store.LeaseOf(ctx)
+	if o.Scope != "" || lease == nil {
+		return made, err
+	}
+	if errors.Is(err, store.ErrUncertain) && !errors.Is(err, store.ErrAbandoned) {
+		unanswered = last
+		made, err = act(remember)
+	}
+	if err != nil {
+		return made, err
+	}
+	if _, err = lease(ctx, 0); err != nil {
+		ctx, cancel := context.WithTimeout(store.WithRequest(store.WithLease(context.WithoutCancel(ctx), nil), nil), markTime)
+		defer cancel()
+		mark := schema.Set(o.Row(), schema.Text(schema.FieldUnanswered, unanswered+last))
+		_, _ = o.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{mark}}) // without it, the post stays
+	}
+	return made, err
 }
 
 // conflictIfDeleted returns the result found for a key. It turns NotFound into a Conflict that says
@@ -95,9 +127,16 @@ func (o Once) Row() store.Key {
 }
 
 // remember implements Remember.
-func (o Once) remember(ctx context.Context, w *store.Write, id string) error {
+func (o Once) remember(ctx context.Context, w *store.Write, id, unanswered string) error {
 	row := o.Row()
-	w.Mutations = append(w.Mutations, store.Mutation{Key: row, Op: store.Put, If: store.IfAbsent, Value: []byte(id)})
+	put := store.Mutation{Key: row, Op: store.Put, If: store.IfAbsent, Value: []byte(id)}
+	if r := store.RequestOf(ctx); r != nil && r.Attempt != nil {
+		put.Fields = append(put.Fields, store.FieldValue{ID: schema.FieldAttempt, Value: r.Attempt})
+	}
+	if unanswered != "" {
+		put.Fields = append(put.Fields, schema.Text(schema.FieldUnanswered, unanswered))
+	}
+	w.Mutations = append(w.Mutations, put)
 	if rand.N(sweepOdds) != 0 {
 		return nil
 	}

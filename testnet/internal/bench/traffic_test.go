@@ -40,13 +40,13 @@ func TestTrafficTable(t *testing.T) {
 }
 
 // TestTheTrafficOfARequestStaysWithinItsBounds is kept quick by a small community and a light load, for
-// about two leases. So its counts are higher than those of `testnet traffic`. The bounds leave a
+// about two leases and the first burst of watermark rounds. So its counts are higher than those of `testnet traffic`. The bounds leave a
 // margin of a quarter or more, since scheduling changes the counts.
 func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 	for _, most := range []Traffic{
-		{Nodes: 3, Messages: 1.3, Bytes: 150, RoundTrips: 0.3},
-		{Nodes: 12, Messages: 7.8, Bytes: 1300, RoundTrips: 1.2},
-		{Nodes: 48, Messages: 22, Bytes: 4000, RoundTrips: 1.9},
+		{Nodes: 3, Messages: 2.1, Bytes: 170, RoundTrips: 0.4},
+		{Nodes: 12, Messages: 12, Bytes: 1600, RoundTrips: 1.35},
+		{Nodes: 48, Messages: 30, Bytes: 4500, RoundTrips: 1.9},
 	} {
 		t.Run(fmt.Sprint(most.Nodes, " nodes"), func(t *testing.T) {
 			if most.Nodes > 12 {

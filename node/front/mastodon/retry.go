@@ -16,12 +16,9 @@ const (
 	retryWithin = 2 * time.Second
 )
 
-var errIncomplete = social.Errorf(social.Unavailable, "some of the data for this list cannot be reached right now; try again later")
-
-// fetchComplete returns a page only if all of its data could be read. Services omit items in
-// unreachable partitions. This API cannot report that, and an app would page past the gap and never
-// see those items.
-func fetchComplete[T any](c *call, pageReq social.PageRequest, fetch func(social.PageRequest) (social.Page[T], error)) (social.Page[T], error) {
+// fetchPage fetches a page again while some of its data is unreachable and that failure is fresh. This API cannot
+// say that a page is partial, so an app pages past the missing items. But it must not stay blank during a split.
+func fetchPage[T any](c *call, pageReq social.PageRequest, fetch func(social.PageRequest) (social.Page[T], error)) (social.Page[T], error) {
 	request, deadline := store.RequestOf(c.ctx), time.Now().Add(retryWithin)
 	for pause := firstPause; ; pause *= 2 {
 		before := request.Gaps()
@@ -29,8 +26,8 @@ func fetchComplete[T any](c *call, pageReq social.PageRequest, fetch func(social
 		if request.Gaps() == before || err != nil && !errors.Is(err, store.ErrUnavailable) {
 			return page, err
 		}
-		if time.Until(deadline) < pause {
-			return social.Page[T]{}, errIncomplete
+		if !c.f.FailureIsFresh() || time.Until(deadline) < pause {
+			return page, err
 		}
 		select {
 		case <-time.After(pause):

@@ -1,0 +1,156 @@
+package feeds_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
+)
+
+// These tests are about what readers are shown during faults. The simulation tries many more orders.
+
+// signUpWhere returns an account whose owners satisfy a condition.
+func signUpWhere(s *simcluster.Simulation, name string, suits func(owns func(node int) bool) bool) *simcluster.Account {
+	for i := range 200 {
+		if a := s.SignUp(0, fmt.Sprint(name, i)); suits(func(node int) bool { return s.OwnsSlot(node, schema.User(a.ID).Slot) }) {
+			return a
+		}
+	}
+	s.T.Fatal("no partition has such owners")
+	return nil
+}
+
+// splitScene has a reader on node 0, who follows an account that this node owns, and one that it does not.
+func splitScene(s *simcluster.Simulation) (reader, near, far *simcluster.Account, split func()) {
+	here := func(owns func(int) bool) bool { return owns(0) }
+	reader, near = signUpWhere(s, "reader", here), signUpWhere(s, "near", here)
+	far = signUpWhere(s, "far", func(owns func(int) bool) bool { return !owns(0) })
+	for _, a := range []*simcluster.Account{near, far} {
+		s.Expect(http.StatusOK, 0, reader, "POST", "/api/v1/accounts/"+a.ID+"/follow", nil, nil)
+		s.Expect(http.StatusOK, 0, a, "POST", "/api/v1/accounts/"+reader.ID+"/follow", nil, nil)
+	}
+	time.Sleep(time.Minute) // until their sessions have ended
+	return reader, near, far, func() {
+		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name, s.Nodes[3].Name, s.Nodes[4].Name})
+		s.Settle()
+	}
+}
+
+func TestAnAppThatPollsMissesNoPost(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		reader, near, far, _ := splitScene(s)
+		newest, shown := "", 0
+		for i := range 350 {
+			if i < 300 {
+				s.Post(i%5, []*simcluster.Account{near, far}[i%2], "hello")
+			}
+			time.Sleep(20 * time.Millisecond)
+			var page struct {
+				Items []any
+				Prev  string
+			}
+			s.Expect(http.StatusOK, 0, reader, "GET", "/v1/timelines/home?cursor="+newest, nil, &page)
+			newest, shown = page.Prev, shown+len(page.Items)
+		}
+		s.Equal("300", shown)
+	})
+}
+
+func TestListsServeWhatASideOfASplitReaches(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		reader, near, far, split := splitScene(s)
+		root := s.Post(0, reader, "root")
+		for _, a := range []*simcluster.Account{near, far} {
+			id := s.Publish(0, a, "a reply", root, social.Public)
+			s.Expect(http.StatusCreated, 0, a, "POST", "/v1/posts", simcluster.DirectPost("psst", reader.ID), nil)
+			s.Expect(http.StatusNoContent, 0, a, "PUT", "/v1/posts/"+root+"/like", nil, nil)
+			for _, mark := range []string{"like", "bookmark", "repost"} {
+				s.Expect(http.StatusNoContent, 0, reader, "PUT", "/v1/posts/"+id+"/"+mark, nil, nil)
+			}
+		}
+		paths := strings.Fields(strings.NewReplacer("ROOT", root, "ME", reader.ID).Replace(`
+			/v1/timelines/home /v1/timelines/public /v1/notifications /v1/bookmarks /v1/conversations /v1/users/me/posts /v1/users/me/followers
+			/v1/posts/ROOT/thread /v1/posts/ROOT/likes /api/v1/timelines/home /api/v1/notifications /api/v2/notifications
+			/api/v1/bookmarks /api/v1/favourites /api/v1/conversations /api/v1/accounts/ME/statuses /api/v1/accounts/ME/followers
+			/api/v1/statuses/ROOT/context /api/v1/statuses/ROOT/favourited_by`))
+		check := func(isSplit bool) {
+			for _, path := range paths {
+				began := time.Now()
+				w := s.Send(0, reader, "GET", path, "")
+				has := func(text string) bool { return strings.Contains(w.Body.String(), text) }
+				if w.Code != http.StatusOK || !has(near.ID) || has(far.ID) == isSplit || has(`"partial":true`) != (isSplit && path[1] == 'v') || time.Since(began) > 100*time.Millisecond {
+					s.T.Errorf("%s, split %v: %d after %s: %.300s", path, isSplit, w.Code, time.Since(began), w.Body)
+				}
+			}
+		}
+		s.Settle()
+		check(false)
+		split()
+		check(true)
+		s.Net.Heal()
+		s.Settle()
+		check(false)
+	})
+}
+
+func TestAStreamSendsTheDeletionsOfTheOtherSide(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		reader, near, far, split := splitScene(s)
+		posts := map[*simcluster.Account]string{near: s.Post(0, near, "near"), far: s.Post(0, far, "far")}
+		s.Settle()
+		l := s.Listen(0, reader, "home&types=post,post.deleted", "")
+		defer l.Stop()
+		split()
+		for a, id := range posts {
+			s.Expect(http.StatusNoContent, 1, a, "DELETE", "/v1/posts/"+id, nil, nil)
+		}
+		s.Settle()
+		s.Net.Heal()
+		s.Settle()
+		if body := l.Body(); !strings.Contains(body, posts[near]) || !strings.Contains(body, posts[far]) || strings.Contains(body, "event: gap") {
+			s.T.Errorf("the stream has sent %s", body)
+		}
+	})
+}
+
+func TestAPostThatArrivesAfterManyNewerOnesIsAGap(t *testing.T) {
+	t.Parallel()
+	for _, isOwned := range []bool{true, false} {
+		simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+			reader, near, late, split := splitScene(s)
+			if isOwned {
+				late = near
+			}
+			l := s.Listen(0, reader, "home", "")
+			defer l.Stop()
+			ctx, cancel := context.WithCancel(s.T.Context())
+			defer cancel()
+			go func() {
+				defer cancel()
+				s.Nodes[0].Handler().ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, "GET", "/api/v1/streaming/user?access_token="+reader.Session.Token, nil))
+			}()
+			s.Settle()
+			split()
+			s.Post(1, late, "late")
+			for range 205 {
+				time.Sleep(10 * time.Millisecond)
+				s.Post(0, reader, "newer")
+			}
+			s.Equal("0 <nil>", strings.Count(l.Body(), "event: gap"), ctx.Err())
+			s.Net.Heal()
+			s.Settle()
+			s.Equal("true context canceled", strings.Contains(l.Body(), "event: gap"), ctx.Err()) // the app's stream is closed
+		})
+	}
+}

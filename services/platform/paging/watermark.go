@@ -1,0 +1,98 @@
+package paging
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/store/fault"
+	"grapevine/store/watermark"
+)
+
+// maxAhead is how far in the future an item is still held back. One beyond it was dated by a wrong clock, and
+// could be hidden for years.
+const maxAhead = 2 * time.Minute
+
+// Polled describes a list that apps poll by id. Its pages end at a watermark, so that no cursor passes an item
+// that is still on its way. The zero value is for any other list.
+type Polled struct {
+	Watermarks *watermark.Watermarks
+	Depth      watermark.Depth
+	// Reader is the account whose own items are waited for, rather than left out. It may be empty.
+	Reader string
+	// PartitionOf, if not nil, has the same effect on the items that the session may have written.
+	PartitionOf func(store.Slot) store.Partition
+}
+
+// requires reports whether a request must be shown an item.
+func (p Polled) requires(r *store.Request, id string) bool {
+	slot, _ := social.SlotOf(id)
+	own, isMember := social.SlotOf(p.Reader)
+	return r.Consistency == store.Quorum || isMember && slot == own || p.PartitionOf != nil && len(r.Needs(p.PartitionOf(store.Slot(slot)))) > 0
+}
+
+// AwaitCursor waits until the list is complete below an id that another node may have shown. It reports false for
+// any other cursor.
+func (p Polled) AwaitCursor(ctx context.Context, cursor string) bool {
+	at := social.TimeOf(cursor)
+	if p.Watermarks == nil || at.IsZero() || at.After(p.Watermarks.Now()) {
+		return false
+	}
+	if !p.Watermarks.Current(p.Depth).After(at) {
+		p.Watermarks.Await(ctx, p.Depth, at, true)
+	}
+	return true
+}
+
+// BelowWatermark returns what scan does, which is like Timeline.Scan, without the items above the list's watermark.
+// It only affects the requests of clients.
+func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, after string, older bool, limit int,
+	scan func(after string, limit int) ([]T, error)) ([]T, error) {
+	r := store.RequestOf(ctx)
+	if p.Watermarks == nil || r == nil || !r.Brief || r.Writes || fault.SkipWatermark.IsOn() {
+		return scan(after, limit)
+	}
+	now, mark := p.Watermarks.Now(), schema.Earliest(p.Watermarks.Current(p.Depth)) // before the scan
+	if older && p.AwaitCursor(ctx, after) {
+		return scan(after, limit)
+	}
+	found, err := scan(after, limit)
+	misdated := schema.Earliest(now.Add(maxAhead))
+	var newest, required string
+	for _, item := range found {
+		if id := idOf(item); id >= mark && id < misdated {
+			if newest = max(newest, id); p.requires(r, id) {
+				required = max(required, id)
+			}
+		}
+	}
+	if err != nil || newest == "" {
+		return found, err
+	}
+	raised := p.await(ctx, newest, required)
+	if older {
+		found = slices.DeleteFunc(slices.Clone(found), func(item T) bool { return idOf(item) < misdated })
+		rest, err := scan(raised, limit-len(found))
+		return append(found, rest...), err
+	}
+	if raised != mark {
+		found, err = scan(after, limit)
+	}
+	return slices.DeleteFunc(slices.Clone(found), func(item T) bool { return idOf(item) >= raised }), err
+}
+
+// await returns the id below which a page may show items. That includes the required one, which may be
+// empty, even if the watermark does not pass it in time.
+func (p Polled) await(ctx context.Context, newest, required string) (bound string) {
+	if at := social.TimeOf(required); required != "" {
+		p.Watermarks.Await(ctx, p.Depth, at, true)
+		bound = schema.Earliest(at.Add(time.Millisecond))
+	}
+	if newest < bound {
+		return bound
+	}
+	return max(bound, schema.Earliest(p.Watermarks.Await(ctx, p.Depth, social.TimeOf(newest), false)))
+}
