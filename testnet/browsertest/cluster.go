@@ -1,6 +1,7 @@
 package browsertest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,7 @@ type Cluster struct {
 	HistoryDir    string // directory with one history file for each node
 	stopRecording []func()
 	PublicURL     string
+	Copies        int               // 0 means the default
 	Servers       fediverse.Network // other ActivityPub servers
 	Poster        delivery.Poster   // takes webhooks and push messages; nil sends them
 }
@@ -63,7 +65,7 @@ func NewCluster(t testing.TB, n int, prepare ...func(*Cluster)) *Cluster {
 func (v *Cluster) start(id p2p.NodeID) {
 	v.T.Helper()
 	cfg := config.Default("unused")
-	cfg.PartitionBits, cfg.PublicURL = 3, v.PublicURL
+	cfg.PartitionBits, cfg.PublicURL, cfg.Copies = 3, v.PublicURL, cmp.Or(v.Copies, cfg.Copies)
 	if len(v.Nodes) > 0 {
 		cfg.Join = []string{"node-a:7402"}
 	}

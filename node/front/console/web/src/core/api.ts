@@ -2,6 +2,7 @@
 
 import { call, newKey, type Options } from './http';
 import type { paths } from './openapi';
+import { notePartial } from './partial';
 
 type Method = 'get' | 'put' | 'post' | 'patch' | 'delete';
 type PathOf<M extends Method> = { [P in keyof paths]: paths[P][M] extends object ? P : never }[keyof paths];
@@ -33,7 +34,7 @@ const operation =
   <P extends PathOf<M>>(path: P, ...[input, options]: Arguments<Input<paths[P][M]>>) => {
     const { body, ...parameters } = (input ?? {}) as { body?: unknown };
     const key = method === 'post' && options?.token === undefined ? newKey() : undefined;
-    return call(method.toUpperCase(), urlOf(path, parameters), body, { key, ...options }) as Promise<Output<paths[P][M]>>;
+    return call(method.toUpperCase(), urlOf(path, parameters), body, { key, ...options }).then(notePartial) as Promise<Output<paths[P][M]>>;
   };
 
 export const api = {

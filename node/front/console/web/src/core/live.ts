@@ -3,6 +3,7 @@
 import { effect, signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { ignore } from './http';
+import { recheckPartial } from './partial';
 import { workerURL } from './scripts';
 import { seen, token } from './session';
 import { createHub, type Listener, type StreamState, type Wish } from './stream';
@@ -61,7 +62,7 @@ export async function refresh() {
   while (isAsked) {
     isAsked = false;
     // One request that hangs must not hold up the others for good.
-    await Promise.race([emit('refresh', undefined), new Promise((resolve) => setTimeout(resolve, refreshInterval))]);
+    await Promise.race([recheckPartial(() => emit('refresh', undefined)), new Promise((resolve) => setTimeout(resolve, refreshInterval))]);
   }
   isRefreshing = false;
 }

@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { Problem } from './http';
 import { on } from './live';
+import { isPartial } from './partial';
 import { Recent } from './recent';
 import { place } from './router';
 import { onViewerChange } from './session';
@@ -50,7 +51,7 @@ export function useLoad<T>(key: string, read: () => Promise<T>, { isLive = false
 
   useEffect(() => {
     void reload();
-    return on('refresh', () => (isLive || state.peek().error) && reload());
+    return on('refresh', () => (isLive || isPartial.peek() || state.peek().error) && reload());
   }, [state, reload, isLive]);
 
   return { data: state.value.data, error: state.value.error, reload, set };

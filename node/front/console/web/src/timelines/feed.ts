@@ -2,6 +2,7 @@
 // keep only their height, and those far away also give up their posts, to read them again when they return.
 
 import { batch, type Signal, signal } from '@preact/signals';
+import { serverNow } from '../core/clock';
 import { Problem } from '../core/http';
 import type { Post } from '../core/types';
 import { type Entry, expectPosts, holdPosts } from '../store/posts';
@@ -15,7 +16,7 @@ export interface Query {
 export interface Source {
   /** Names the list, with all that read depends on. */
   key: string;
-  read(query: Query): Promise<{ items: Post[]; next?: string; prev?: string }>;
+  read(query: Query): Promise<{ items: Post[]; next?: string; prev?: string; partial?: boolean }>;
   /** True for a timeline: it is sorted by ID, and read takes until. */
   isTimeline?: boolean;
   /** Returns the posts that are stored for reading offline. */
@@ -46,11 +47,15 @@ const usualHeight = 800; // pixels, of a block that has not been drawn yet
 const keptBlocks = 30; // on each side of the reader
 const maxWaiting = 100;
 const maxBlocks = 500; // that new posts may pile up to
+const heldBack = 15_000; // milliseconds for which the top of a timeline may lack a post that the stream has brought
 
 const crockford = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 
-/** Returns the value of until that includes the post with an ID, which is a ULID. */
-const justAfter = (id: string) => new Date([...id.slice(0, 10)].reduce((time, c) => time * 32 + crockford.indexOf(c), 0) + 1).toISOString();
+/** Returns the time in an ID, which is a ULID. */
+const timeOf = (id: string) => [...id.slice(0, 10)].reduce((time, c) => time * 32 + crockford.indexOf(c), 0);
+
+/** Returns the value of until that includes the post with an ID. */
+const justAfter = (id: string) => new Date(timeOf(id) + 1).toISOString();
 
 let blockCount = 0;
 
@@ -80,15 +85,18 @@ export class Feed {
   private head: string | undefined;
   /** Counts the calls of open. A response from before one belongs to another list. */
   private opened = 0;
+  /** True if a page was partial since the list was opened. */
+  private hasHoles = false;
   private rereading: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly source: Source) {}
 
   private async read(query: Partial<Query>) {
     const [store, opened] = [expectPosts(), this.opened];
-    const { items, next, prev } = await this.source.read({ limit, ...query });
+    const { items, next, prev, partial } = await this.source.read({ limit, ...query });
     const entries = await store(items);
-    return opened === this.opened ? { entries, next, prev } : undefined;
+    if (partial) this.hasHoles = true;
+    return opened === this.opened ? { entries, next, prev, partial } : undefined;
   }
 
   private all = () => this.blocks.peek() ?? [];
@@ -101,6 +109,7 @@ export class Feed {
   /** Reads the list from its top or, in a timeline, from a position. */
   async open(at?: Position) {
     this.opened++;
+    this.hasHoles = false;
     const position = this.source.isTimeline && /^[0-7][0-9A-Z]{25}$/.test(at?.id ?? '') ? at : undefined;
     try {
       const top = await this.read({});
@@ -212,7 +221,9 @@ export class Feed {
     if (!page) return undefined;
     const found = new Map(page.entries.map((e) => [e.id, e]));
     const oldest = page.next ? (page.entries.at(-1)?.id ?? '~') : '';
-    const isCovered = (id: string) => known.has(id) && (isTimeline ? id >= oldest && id <= (newest ?? '~') : !from?.cursor && !page.next);
+    const isListed = (id: string) => (newest ? id <= newest : id < (page.entries[0]?.id ?? '') || timeOf(id) < serverNow() - heldBack);
+    const isCovered = (id: string) =>
+      !page.partial && known.has(id) && (isTimeline ? id >= oldest && isListed(id) : !from?.cursor && !page.next);
     const covered = this.all().filter((block) => block === from || block.ids.every((id) => found.has(id) || isCovered(id)));
     for (const block of this.all()) this.keepOnly(block, (id) => found.has(id) || !isCovered(id));
     for (const block of covered) {
@@ -221,7 +232,23 @@ export class Feed {
       const filters = (entries?: Entry[]) => JSON.stringify(entries?.map((e) => e.filtered));
       if (filters(now) !== filters(had)) block.entries.value = now;
     }
+    if (isTimeline && this.hasHoles) this.fill(page.entries, page.next);
     return { ...page, covered };
+  }
+
+  /** Puts the entries that partial pages have left out in their places. Those above or below the blocks come by paging. */
+  private fill(entries: Entry[], next: string | undefined) {
+    for (const entry of this.unseen(entries)) {
+      const block = this.all().findLast((b) => b.ids.some((id) => id > entry.id));
+      const isLast = this.all().every((b) => b.ids.every((id) => id > entry.id));
+      if (!block || (isLast && this.older.peek())) continue;
+      block.ids = [...block.ids, entry.id].sort().reverse();
+      block.entries.value = block.entries
+        .peek()
+        ?.concat(entry)
+        .sort((a, b) => (a.id < b.id ? 1 : -1));
+      if (isLast && entry === entries.at(-1)) this.older.value = next;
+    }
   }
 
   /** Notes that a block has come near the window or left it. */
@@ -244,6 +271,7 @@ export class Feed {
     const top = await this.reread();
     if (!top) return;
     if (!first && top.entries.length > 0 && this.all().every((b) => b.ids.length === 0)) return this.open();
+    if (this.hasHoles && !top.partial && !this.source.isTimeline) return this.open();
     if (this.source.isTimeline && !this.newer.peek()) {
       const fresh = this.unseen(top.entries);
       if (top.next && fresh.length > 0 && fresh.length === top.entries.length) this.fallBehind();

@@ -7,6 +7,7 @@ import { hasStatus, messageOf } from '../core/http';
 import { t } from '../core/i18n';
 import { useEvent } from '../core/live';
 import type { Loaded, Pages } from '../core/load';
+import { isPartial } from '../core/partial';
 import { goBack, place } from '../core/router';
 import { Button, IconButton } from './button';
 import { Icon, type IconName } from './icon';
@@ -46,6 +47,11 @@ export function Page({ title, heading, back, actions, tabs, children }: PageProp
           {actions}
         </div>
         {tabs}
+        {isPartial.value && (
+          <p class="list-note dim" id="partial" role="status">
+            {t('Some posts and accounts cannot be reached right now. They will appear by themselves.')}
+          </p>
+        )}
       </div>
       {children}
     </>
