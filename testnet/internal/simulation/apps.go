@@ -25,7 +25,7 @@ type faultCount struct {
 
 func (c *faultCount) note(k kind) {
 	switch k.group {
-	case "", "bulk", "files", "objects", "jobs", "people", "apps", "slow disks", "clocks":
+	case "", "bulk", "files", "objects", "jobs", "people", "apps", reading, "slow disks", "clocks":
 	case "crashes":
 		c.weight.Add(1)
 	default:

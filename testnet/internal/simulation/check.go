@@ -6,10 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/node/clock"
 	"grapevine/p2p/simnet"
 	"grapevine/store"
 	"grapevine/store/ring"
 	"grapevine/testnet/internal/people"
+	"grapevine/testnet/internal/readers"
 )
 
 const (
@@ -27,6 +29,7 @@ func (w *world) quiet(a Action) { time.Sleep(time.Duration(max(a.N, 0)) * time.S
 func (w *world) check(Action) {
 	w.heal(Action{})
 	defer w.speedUp()()
+	w.correctClocks()
 	w.restartAll()
 	w.awaitClients()
 	if w.trace.failed() != nil {
@@ -56,6 +59,9 @@ func (w *world) check(Action) {
 	}
 	w.judgePeople()
 	w.judgeApps()
+	if w.audience != nil {
+		w.audience.Judge(context.Background())
+	}
 	if w.judgeFollower(); w.trace.failed() != nil {
 		return
 	}
@@ -69,6 +75,23 @@ func (w *world) check(Action) {
 	w.ledger.secure(disks)
 	w.faults.atCheck = w.faults.weight.Load()
 	w.crowd.Journal.Add(people.Entry{Action: people.Settled, Copies: disks})
+}
+
+// correctClocks sets all system clocks right, since a node with a wrong one does not serve.
+func (w *world) correctClocks() {
+	for _, p := range w.peers {
+		p.skew.Store(0)
+	}
+}
+
+// wrongClocks reports a node whose time is not yet the true one.
+func (w *world) wrongClocks() *fault {
+	for _, p := range w.peers {
+		if n, _ := p.running(); n != nil && (time.Since(n.Clock().Now()).Abs() > 100*time.Millisecond || n.Clock().Problem() != nil) {
+			return &fault{readers.DatedRight, fmt.Sprintf("the time of %s is %s behind", p.id, time.Since(n.Clock().Now()))}
+		}
+	}
+	return nil
 }
 
 // speedUp frees all disks and makes them and all links fast. It returns the function that restores
@@ -99,10 +122,13 @@ func (w *world) awaitClients() {
 // settle waits until the cluster has settled. It returns the reason if it has not within
 // settleTime, else nil.
 func (w *world) settle() *fault {
-	deadline := time.Now().Add(settleTime)
+	began, deadline := time.Now(), time.Now().Add(settleTime)
 	for {
 		w.removeDeparted()
 		f := w.unsettled()
+		if f != nil && f.invariant == readers.DatedRight && time.Since(began) < clock.JumpDelay {
+			deadline = time.Now().Add(settleTime) // most clocks were wrong, so their correction is a jump
+		}
 		if f == nil || time.Now().After(deadline) {
 			return f
 		}
@@ -114,7 +140,7 @@ func (w *world) settle() *fault {
 // active and agree on the ring, all owners are equal and complete, and no replication
 // metadata is left.
 func (w *world) unsettled() *fault {
-	for _, look := range []func() *fault{w.unequalRings, w.unequalOwners, w.missingCopies, w.leftoverMetadata} {
+	for _, look := range []func() *fault{w.wrongClocks, w.unequalRings, w.unequalOwners, w.missingCopies, w.leftoverMetadata} {
 		if f := look(); f != nil {
 			return f
 		}

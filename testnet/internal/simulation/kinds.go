@@ -15,11 +15,11 @@ type kind struct {
 	do     func(*world, Action)
 }
 
-// maxSkew is the maximum clock error, in seconds.
+// maxSkew is the maximum error of clocks that may all be wrong, in seconds.
 const maxSkew = 300
 
-// The groups of the kinds that only take the place of other actions: see generator.federate and contend.
-const federating, contending = "federation", "transactions"
+// The groups of the kinds that only take the place of other actions: see generator.federate, contend and generator.forReaders.
+const federating, contending, reading = "federation", "transactions", "readers"
 
 // kinds lists all kinds of actions by name.
 var kinds = map[string]kind{
@@ -33,6 +33,9 @@ var kinds = map[string]kind{
 	"quorum": {4, "", "", nil, (*generator).row, (*world).quorum},
 
 	"contend": {0, contending, "", nil, nil, (*world).contend},
+
+	"chat":  {0, reading, "turns", nil, nil, (*world).chat},
+	"visit": {0, reading, "", nil, nil, (*world).visit},
 
 	"upload":      {6, "files", "durability", nil, (*generator).durability, (*world).upload},
 	"remove-file": {3, "files", "durability", nil, (*generator).durability, (*world).removeFile},

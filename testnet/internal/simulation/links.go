@@ -36,9 +36,19 @@ func (w *world) cutFrom(a Action) {
 func (w *world) pause(a Action) {
 	w.faulty = true
 	w.net.Pause(w.id(a.Node))
+	w.setPaused(a.Node, true)
 }
 
-func (w *world) resume(a Action) { w.net.Resume(w.id(a.Node)) }
+func (w *world) resume(a Action) {
+	w.net.Resume(w.id(a.Node))
+	w.setPaused(a.Node, false)
+}
+
+func (w *world) setPaused(number int, paused bool) {
+	if p := w.peer(number); p != nil {
+		p.paused.Store(paused)
+	}
+}
 
 func (w *world) suspect(a Action) {
 	w.faulty = true
@@ -48,6 +58,9 @@ func (w *world) suspect(a Action) {
 // heal ends all faults of the network.
 func (w *world) heal(Action) {
 	w.net.ClearFaults()
+	for _, p := range w.peers {
+		p.paused.Store(false)
+	}
 	if w.faulty {
 		w.faulty, w.disturbed = false, time.Now()
 	}
@@ -97,7 +110,7 @@ func (w *world) garbage(a Action) {
 		cluster = n.Store().Ring().Cluster().ID
 	}
 	noise[0] = byte(a.N % 3) // the versions of formats are small
-	for _, protocol := range []string{"push", "hold", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write/5", "bundle/4", "renew/6", "fill/6", "deliver/6"} {
+	for _, protocol := range []string{"push", "hold", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write/5", "bundle/4", "renew/6", "fill/6", "deliver/6", "watermark"} {
 		w.net.Inject(w.id(a.Node), w.id(a.Peer), p2p.InCluster("replica/"+protocol, cluster), noise)
 	}
 	w.net.Inject(w.id(a.Node), w.id(a.Peer), p2p.InCluster("node/progress", cluster), noise)

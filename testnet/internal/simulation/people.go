@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -73,6 +74,9 @@ func (w *world) via(a Action) *loadgen.Nodes {
 // RoundTrip implements http.RoundTripper: it runs a request through the handler of the
 // node that the URL names.
 func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.Contains(r.URL.Path, "/stream") {
+		return w.stream(r)
+	}
 	n, life := w.named(p2p.NodeID(r.URL.Host)).running()
 	if n == nil {
 		return nil, syscall.ECONNREFUSED

@@ -41,6 +41,10 @@ func NewSchedule(seed uint64) Schedule {
 	if seed%3 == 0 { // rows are evicted, and reads go to home nodes
 		s.RowCache = 8 << 10
 	}
+	if seed%5 == 4 {
+		m.forReaders(&s)
+		return s
+	}
 	m.nodes = s.Nodes
 	names, weights := m.swarm()
 	for length := minActions + m.rng.IntN(maxActions-minActions); len(s.Acts) < length; {
@@ -104,7 +108,7 @@ func (m *generator) delay() time.Duration {
 
 // swarm chooses the kinds of actions: those without a group, and those of about half the groups.
 func (m *generator) swarm() (names []string, weights []int) {
-	chosen := map[string]bool{federating: false, contending: false}
+	chosen := map[string]bool{federating: false, contending: false, reading: false}
 	for _, name := range Kinds() {
 		k := kinds[name]
 		if _, drawn := chosen[k.group]; !drawn {

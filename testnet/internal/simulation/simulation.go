@@ -75,6 +75,9 @@ func (w *world) perform(a Action) {
 	if !known {
 		panic(fmt.Sprintf("simulation: there are no acts of kind %q", a.Kind))
 	}
-	w.faults.note(k)
+	before := w.faults.weight.Load()
+	if w.faults.note(k); w.audience != nil && w.faults.weight.Load() > before {
+		w.audience.Disturb()
+	}
 	k.do(w, a)
 }

@@ -66,8 +66,9 @@ type world struct {
 	web        *client.Client    // not bound to a node
 	follower   *follower         // of the change feed
 	federation *federation       // nil unless the schedule federates
+	audience   *audience         // nil until somebody chats
 	clients    sync.WaitGroup
-	watchers   sync.WaitGroup // of nodes that leave
+	watchers   sync.WaitGroup // of nodes that leave, and of streams
 
 	departures chan *peer // that have left
 }
@@ -79,6 +80,7 @@ type peer struct {
 	disk       *memdb.DB
 	blocks     *blocks.Memory // on the same disk
 	skew       atomic.Int64   // of its clock, in nanoseconds
+	paused     atomic.Bool
 	weight     uint32
 	bootstraps bool // it bootstraps the cluster at its first start
 	member     bool // its disk belongs to a member of the cluster
@@ -272,6 +274,9 @@ func (w *world) close() {
 // queues returns the queues of all clients.
 func (w *world) queues() []chan func() {
 	out := []chan func(){w.follower.queue}
+	if w.audience != nil {
+		out = append(out, w.audience.queue)
+	}
 	for _, s := range w.sessions {
 		out = append(out, s.queue)
 	}

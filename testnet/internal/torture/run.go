@@ -51,8 +51,9 @@ type run struct {
 	lab            *lab.Lab
 	rig            *rig
 	load           *crowd
-	jobLoad        *jobLoad // nil while nodes run builds without jobs
-	file           *os.File // of the journal
+	jobLoad        *jobLoad  // nil while nodes run builds without jobs
+	audience       *audience // nil in an upgrade
+	file           *os.File  // of the journal
 	rng            *rand.Rand
 	begun          time.Time
 	paused         time.Duration // time spent in settling since begun
@@ -169,6 +170,11 @@ func (r *run) all(ctx context.Context, script func(context.Context) error) error
 
 // steps performs the schedule until it ends, the time For is over, or there is a fault.
 func (r *run) steps(ctx context.Context) error {
+	stop, err := r.openAudience(ctx)
+	if err != nil {
+		return err
+	}
+	defer stop()
 	plan := Plan(PlanConfig{Seed: r.Seed, Nodes: r.Nodes, For: r.For, Lab: r.Lab, Without: r.Without})
 	for i, s := range plan {
 		late := time.Since(r.begun) > r.For
@@ -185,6 +191,7 @@ func (r *run) steps(ctx context.Context) error {
 			continue
 		}
 		r.say("%v", s)
+		r.audience.Disturb()
 		if err := r.rig.do(ctx, s); err != nil {
 			return err
 		}
@@ -232,6 +239,9 @@ func (r *run) judge(ctx context.Context, last bool) error {
 	r.report.Faults = append(r.load.Faults(), v.Faults...)
 	if r.jobLoad != nil {
 		r.report.Faults, r.report.Jobs = append(r.report.Faults, r.jobLoad.finish(ctx)...), r.jobLoad.added
+	}
+	if r.audience != nil {
+		r.report.Faults = append(r.report.Faults, r.audience.judge(ctx)...)
 	}
 	r.report.Ended = r.rig.Ended()
 	r.say("compared %d answers in %s: %s", v.Answers, time.Since(begun).Round(time.Millisecond), r.report.outcome())

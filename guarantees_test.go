@@ -1,0 +1,98 @@
+package grapevine_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// checks names what checks each guarantee: an invariant of the simulation, or a test. A guarantee is a bold
+// beginning of a paragraph or list item in docs/guarantees.md, or a section without one.
+var checks = map[string]string{
+	"What can be lost":                                            "acknowledged-kept",
+	"What returns 503":                                            "TestMastodonListsWaitOnlyForAFreshFailure",
+	"Every side of a split serves lists":                          "sides-keep-serving",
+	"An abandoned request never overwrites a later one":           "later-request-wins",
+	"A retried post stays once":                                   "posted-once",
+	"You read your own writes":                                    "session-monotonic",
+	"Mastodon apps read their own writes":                         "session-monotonic",
+	"Concurrent requests take effect one after another":           "reads-validated TestConcurrentRequestsLoseNoChangeAndPassNoLimit",
+	"Other readers":                                               "caches-current",
+	"Large counts are refreshed by age":                           "TestOnlyLargeCountsMayBeStale",
+	"Deletions get around failed links":                           "deletions-spread",
+	"A node that was paused":                                      "TestAnOwnerThatWasPausedCatchesUpBeforeItServes",
+	"Derived data":                                                "consequences-follow",
+	"A home timeline":                                             "session-monotonic",
+	"Polling misses nothing":                                      "polling-misses-nothing",
+	"Replicas converge":                                           "converged",
+	"Deleted data stays deleted":                                  "deleted-stays-deleted",
+	"Tombstones do not accumulate":                                "logs-empty",
+	"Order follows the cluster's time":                            "rows-equal-model TestOrderedIDsOfASlotSortByTheMicrosecond TestEarlierNameClaimWinsAfterSplitAndLoserIsNotified",
+	"One wrong clock does no harm":                                "dated-right TestANodeThatIsAYearAheadDoesNoHarm",
+	"Members-only communities":                                    "TestAnUnreachableAccountIsNoMemberOfAMembersOnlyCommunity TestVisitorsDoNotWaitForOwnersThatStaySilent",
+	"An audience is checked when a post is sent or served":        "private-stays TestAnAudienceIsCheckedWhenItIsUsed",
+	"No server is left believing in a follow that has ended here": "servers-agree",
+	"An address is never given to someone else":                   "TestAnAddressIsNeverGivenAway",
+	"Edits, deletions and suspensions are requests":               "servers-agree",
+	"Copies of a cluster":                                         "TestNothingPassesBetweenClusters",
+	"Notifications":                                               "TestRepeatedActionIsNotifiedOnce",
+	"Streams":                                                     "streams-deliver",
+	"Webhooks":                                                    "TestFailedDeliveryIsRetriedWithBackoffAndSameID TestDeliveryDiesAfterADayAndCanBeRedelivered",
+	"Activities":                                                  "servers-agree",
+	"Jobs":                                                        "jobs-done",
+	"The change feed":                                             "changes-told",
+	"Membership changes":                                          "copies-restored consequences-follow",
+	"Disk failures":                                               "dots-unique reads-caught-up TestErrorNamesDamagedTable",
+	"Overload":                                                    "TestFairShareAppliesAcrossFrontsUnlessExempt",
+}
+
+func TestEveryGuaranteeHasACheck(t *testing.T) {
+	page, err := os.ReadFile("docs/guarantees.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var guarantees []string
+	for _, section := range strings.Split(string(page), "\n## ")[1:] {
+		bold := regexp.MustCompile(`(?m)^(?:- )?\*\*(.+?)[.,:]?\*\*`).FindAllStringSubmatch(section, -1)
+		if title, _, _ := strings.Cut(section, "\n"); bold == nil {
+			guarantees = append(guarantees, title)
+		}
+		for _, m := range bold {
+			guarantees = append(guarantees, m[1])
+		}
+	}
+	if len(guarantees) < len(checks) {
+		t.Errorf("checks has more than the page's guarantees: %q", guarantees)
+	}
+	known := declaredChecks(t)
+	for _, g := range guarantees {
+		for name := range strings.SplitSeq(checks[g], " ") {
+			if !known[name] {
+				t.Errorf("%q: there is no check %q", g, name)
+			}
+		}
+	}
+}
+
+// declaredChecks returns the names of all tests and invariants.
+func declaredChecks(t *testing.T) map[string]bool {
+	t.Helper()
+	known, declaration := map[string]bool{}, regexp.MustCompile(`\n(?:func (Test\w+)|\t\w+ += "([a-z-]+)")`)
+	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, "_test.go") && d.Name() != "trace.go" && d.Name() != "readers.go" {
+			return err
+		}
+		source, err := os.ReadFile(path)
+		for _, m := range declaration.FindAllStringSubmatch(string(source), -1) {
+			known[m[1]+m[2]] = true
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return known
+}

@@ -1,0 +1,88 @@
+package readers
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+// judgeTime is how long the last consequences may take in a cluster that has healed.
+const judgeTime = time.Minute
+
+// Judge compares what the apps were shown with what the authors did. All faults must have ended.
+func (c *Community) Judge(ctx context.Context) {
+	defer c.calm()
+	for wait, began := time.Second, time.Now(); ; wait *= 2 {
+		rule, detail := c.firstFault(ctx)
+		if rule != "" && time.Since(began) > judgeTime {
+			c.cfg.Fail(rule, detail)
+			return
+		}
+		if rule == "" || !sleep(ctx, wait) {
+			return
+		}
+	}
+}
+
+func (c *Community) firstFault(ctx context.Context) (rule, detail string) {
+	stored, err := c.stored(ctx)
+	for _, p := range c.pollers {
+		err = cmp.Or(err, c.poll(ctx, p))
+	}
+	if err != nil {
+		return SidesKeepServing, fmt.Sprint("without faults: ", err)
+	}
+	for _, p := range c.posts {
+		if rule, detail := c.faultOf(p, stored[p.key]); rule != "" {
+			return rule, fmt.Sprintf("%s (%s, of %s): %s", p.key, p.id, p.made.from.UTC().Format("15:04:05.000"), detail)
+		}
+	}
+	return "", ""
+}
+
+// faultOf judges a post, given those that are stored with its key.
+func (c *Community) faultOf(p *post, stored []item) (rule, detail string) {
+	at := slices.IndexFunc(stored, func(it item) bool { return it.ID == p.id })
+	isLost, isOlder := at < 0 && !p.mayBeDeleted, at >= 0 && (!slices.Contains(p.texts, stored[at].Text) || !p.deleted.IsZero())
+	switch {
+	case (isLost || isOlder) && c.cfg.LosesDisks:
+		return "", ""
+	case isLost, len(stored) > 1 && !p.isDropped:
+		return PostedOnce, fmt.Sprintf("the posts with its key are %v", stored)
+	case isOlder:
+		return LaterRequestWins, fmt.Sprintf("it reads %q, want one of %q unless it is deleted", stored[at].Text, p.texts)
+	}
+	for _, app := range c.pollers {
+		if !app.shown[p.id] && !p.mayBeDeleted && c.wasCalm(p.made) {
+			return PollingMissesNothing, fmt.Sprintf("%s with %s has never shown it", app.path, app.bound)
+		}
+	}
+	for _, l := range c.listeners {
+		if kind := l.lacks(p); kind != "" {
+			return StreamsDeliver, fmt.Sprintf("%s has sent neither %s nor a gap", l.path, kind)
+		}
+	}
+	return "", ""
+}
+
+// stored returns the authors' posts by their keys.
+func (c *Community) stored(ctx context.Context) (map[string][]item, error) {
+	all := map[string][]item{}
+	for cursor := ""; ; {
+		var got page
+		if err := c.try(ctx, request{line: "GET /v1/timelines/home?limit=100&cursor=" + url.QueryEscape(cursor), by: c.reader, out: &got}); err != nil {
+			return nil, err
+		}
+		for _, it := range got.Items {
+			key, _, _ := strings.Cut(it.Text, " ")
+			all[key] = append(all[key], it)
+		}
+		if cursor = got.Next; cursor == "" {
+			return all, nil
+		}
+	}
+}

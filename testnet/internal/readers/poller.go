@@ -1,0 +1,80 @@
+package readers
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"strconv"
+)
+
+// poller is an app that keeps a list up to date.
+type poller struct {
+	path   string
+	bound  string // the parameter that it polls with: cursor, min_id or since_id
+	newest string // the value of that
+	shown  map[string]bool
+}
+
+func newPollers() (all []*poller) {
+	for _, of := range [][2]string{
+		{"/api/v1/timelines/home", "min_id"}, {"/api/v1/timelines/home", "since_id"}, {"/v1/timelines/home", "cursor"},
+		{"/api/v1/notifications", "min_id"}, {"/v1/notifications", "cursor"},
+		{"/api/v1/timelines/tag/readers", "since_id"}, {"/api/v1/timelines/public", "min_id"},
+	} {
+		all = append(all, &poller{path: of[0], bound: of[1], shown: map[string]bool{}})
+	}
+	return all
+}
+
+// pageSize is small, so that pollers must page.
+const pageSize = 8
+
+// poll reads what is new, each page through any node. min_id and a cursor page upwards. With since_id, and at
+// first, it pages back from the top.
+func (c *Community) poll(ctx context.Context, p *poller) error {
+	upwards := p.newest != "" && p.bound != "since_id"
+	query := url.Values{"limit": {strconv.Itoa(pageSize)}}
+	if p.newest != "" {
+		query.Set(p.bound, p.newest)
+	}
+	for top := ""; ; {
+		var got page
+		if err := c.try(ctx, request{line: "GET " + p.path + "?" + query.Encode(), by: c.reader, out: &got}); err != nil {
+			return err
+		}
+		for _, it := range got.Items {
+			p.shown[it.postID()] = true
+		}
+		if len(got.Items) > 0 && (upwards || top == "") {
+			top = cmp.Or(got.Prev, got.Items[0].ID)
+		}
+		switch {
+		case len(got.Items) < pageSize, p.bound == "cursor" && got.Next == "":
+			p.newest = cmp.Or(top, p.newest)
+			return nil
+		case upwards:
+			query.Set(p.bound, top)
+		case p.bound == "cursor":
+			query.Set("cursor", got.Next)
+		default:
+			query.Set("max_id", got.Items[pageSize-1].ID)
+		}
+	}
+}
+
+// Visit reads the reader's lists on every node that reaches the reader's account. Faults must have been noticed, and must not change meanwhile.
+func (c *Community) Visit(ctx context.Context) {
+	for _, node := range c.cfg.Nodes() {
+		if c.try(ctx, request{node: node, line: "GET /v1/users/me", by: c.reader}) != nil {
+			continue
+		}
+		for _, path := range []string{
+			"/v1/timelines/home", "/v1/timelines/public", "/v1/notifications", "/v1/users/me/following",
+			"/api/v1/timelines/home", "/api/v1/timelines/public", "/api/v1/notifications", "/api/v2/notifications", "/api/v1/accounts/" + c.reader.ID + "/following",
+		} {
+			if err := c.try(ctx, request{node: node, line: "GET " + path, by: c.reader}); err != nil {
+				c.fail(SidesKeepServing, "%s%s: %v", node, path, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,109 @@
+package simulation
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"syscall"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/testnet/internal/readers"
+)
+
+// audience runs package readers in a world.
+type audience struct {
+	*readers.Community
+	queue chan func()
+}
+
+// withReaders returns the world's audience, which it creates in a healthy cluster. It returns nil after a failure.
+func (w *world) withReaders() *audience {
+	if w.audience != nil {
+		return w.audience
+	}
+	w.check(Action{})
+	c, err := readers.Open(context.Background(), readers.Config{
+		Seed: w.schedule.Seed, Transport: w, Nodes: w.answering, Fail: func(rule, detail string) { w.trace.fail(rule, "%s", detail) },
+	})
+	if err != nil {
+		w.trace.fail(readers.SidesKeepServing, "%v", err)
+		return nil
+	}
+	a := &audience{c, make(chan func(), queueLen)}
+	w.clients.Go(func() {
+		defer a.Close()
+		for act := range a.queue {
+			act()
+		}
+	})
+	time.Sleep(2 * time.Second) // until the follows have left the caches
+	w.audience = a
+	return a
+}
+
+// answering returns the URLs of the nodes that are up and not paused, as a load balancer finds them.
+func (w *world) answering() (urls []string) {
+	for number := 1; number <= maxNodes; number++ {
+		if p := w.peer(number); p.up() && !p.paused.Load() {
+			urls = append(urls, "http://"+string(p.id))
+		}
+	}
+	return urls
+}
+
+// chatPause is the mean time between two turns of an author.
+const chatPause = 40 * time.Millisecond
+
+func (w *world) chat(a Action) {
+	if r := w.withReaders(); r != nil {
+		r.queue <- func() { r.Chat(context.Background(), a.N, chatPause) }
+	}
+}
+
+func (w *world) visit(Action) {
+	if r := w.withReaders(); r != nil {
+		time.Sleep(6 * time.Second) // until the faults have been noticed
+		r.Visit(context.Background())
+	}
+}
+
+// stream is RoundTrip for a response that does not end by itself.
+func (w *world) stream(r *http.Request) (*http.Response, error) {
+	n, life := w.named(p2p.NodeID(r.URL.Host)).running()
+	if n == nil {
+		return nil, syscall.ECONNREFUSED
+	}
+	body, out := io.Pipe()
+	ctx, cancel := context.WithCancel(r.Context())
+	in, reply := httptest.NewRequestWithContext(ctx, r.Method, r.URL.RequestURI(), nil), &streamReply{out, http.Header{}, make(chan int, 1)}
+	in.Header = r.Header
+	w.watchers.Go(func() {
+		defer out.Close()
+		defer cancel()
+		defer context.AfterFunc(life, cancel)()
+		defer reply.WriteHeader(http.StatusOK)
+		n.Handler().ServeHTTP(reply, in)
+	})
+	status := <-reply.status
+	w.trace.event("  GET %s on %s: %d", r.URL.RequestURI(), n.ID(), status)
+	return &http.Response{StatusCode: status, Body: body}, nil
+}
+
+// streamReply is an http.ResponseWriter without a buffer.
+type streamReply struct {
+	io.Writer
+	header http.Header
+	status chan int
+}
+
+func (s *streamReply) Header() http.Header { return s.header }
+func (s *streamReply) Flush()              {}
+
+func (s *streamReply) WriteHeader(status int) {
+	select {
+	case s.status <- status:
+	default:
+	}
+}
