@@ -74,4 +74,4 @@ issues:
   max-same-issues: 0
 
 run:
-  timeout: 30m # in CI it runs at the lowest priority
+  timeout: 90m # .ci/run gives it only the CPU time that the tests leave
