@@ -204,6 +204,9 @@ func (r *run) wait(ctx context.Context, at time.Duration) error {
 	return loadgen.Pause(ctx, at-(time.Since(r.begun)-r.paused))
 }
 
+// readerLag is how long caches and watermarks may hide a write from readers without its session.
+const readerLag = time.Second
+
 // settle ends all faults, pauses the load, waits until the cluster has converged, and
 // checks its answers.
 func (r *run) settle(ctx context.Context, last bool) error {
@@ -215,6 +218,7 @@ func (r *run) settle(ctx context.Context, last bool) error {
 	mended := time.Now()
 	r.load.pause.Lock()
 	defer r.load.pause.Unlock()
+	visible := time.After(readerLag)
 	if err := r.rig.converge(ctx); err != nil {
 		return err
 	}
@@ -226,6 +230,7 @@ func (r *run) settle(ctx context.Context, last bool) error {
 			return err
 		}
 	}
+	<-visible
 	return r.judge(ctx, last)
 }
 
