@@ -68,6 +68,10 @@ func (st *Stream) verify(ctx context.Context) (events []Event) {
 		suspects := ch.shown.suspects()
 		for i, r := range st.renderEach(consistency.Brief(ctx), ch, suspects) {
 			id := suspects[i].ID
+			// A post that was made as the network split may be on the other side only.
+			if age := st.s.cfg.Now().Sub(social.TimeOf(id)); r.isMissing && !st.s.cfg.Steady() && age < st.s.cfg.StableFor()+settleTime {
+				r.isUnread = true
+			}
 			at, _ := ch.shown.find(id)
 			ch.shown.posts[at].isSuspect = r.isUnread
 			switch post, _ := r.item.(*social.Post); {
