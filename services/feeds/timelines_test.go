@@ -3,6 +3,7 @@ package feeds_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 
@@ -59,6 +60,9 @@ func TestAPostCostsTheSameBytesWithAnyNumberOfFollowers(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 6, simcluster.LAN, func(s *simcluster.Simulation) {
 		ada, followers := s.SignUp(0, "ada"), 0
+		for i := range s.Nodes { // or the number of nodes that hear the posts would depend on what they have read
+			defer s.Listen(i, ada, "notifications", "").Stop()
+		}
 		cost := func(more int) (bytes, gossip int64) {
 			for range more {
 				followers++
@@ -76,7 +80,7 @@ func TestAPostCostsTheSameBytesWithAnyNumberOfFollowers(t *testing.T) {
 				if p2p.IsFloodTopic(flow.Protocol) {
 					gossip += v.Messages
 				}
-				if flow.Protocol != "replica/sync" && flow.Protocol != "replica/vecs" && flow.Protocol != "node/time" { // idle nodes send these too
+				if !slices.Contains([]string{"replica/sync", "replica/vecs", "replica/renew/6", "node/time"}, flow.Protocol) { // idle nodes send these too
 					bytes += v.Bytes
 				}
 			}
