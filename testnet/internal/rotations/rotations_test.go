@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -47,6 +48,7 @@ type cluster struct {
 	net    *simnet.Network
 	nodes  []*node.Node
 	secret secrets.Secret
+	ahead  *atomic.Int64 // the clock of the last node, in nanoseconds
 }
 
 func newCluster(t *testing.T, secret secrets.Secret, nodes int) *cluster {
@@ -66,9 +68,12 @@ func (c *cluster) join() {
 	}
 	name := fmt.Sprint("node-", len(c.nodes))
 	net := c.net.Join(p2p.NodeID(name), p2p.Addrs{HTTP: name + ":7400"})
+	ahead := new(atomic.Int64)
+	c.ahead = ahead
 	n := must(node.Assemble(cfg, node.Deps{
 		Engine: memdb.New(), Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Secret: c.secret, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
+		Now: func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) },
 	}, slog.New(slog.DiscardHandler)))
 	c.Cleanup(func() { _ = n.Close() })
 	for c.nodes = append(c.nodes, n); !n.Active(); {
@@ -342,5 +347,19 @@ func TestSecondFactorsAreEncryptedEvenIfAnEarlierReleaseStoredThem(t *testing.T)
 		must(upgraded.last().Store().Write(t.Context(), store.Write{Mutations: []store.Mutation{plain}}))
 		time.Sleep(2 * time.Minute)
 		expectEncrypted(upgraded, "after an upgrade")
+	})
+}
+
+func TestAClockThatIsAheadDoesNotDateARotation(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, oldSecret, 3)
+		ahead := c.ahead
+		ahead.Store(int64(time.Hour))
+		time.AfterFunc(100*time.Millisecond, func() { ahead.Store(0) }) // or the node would stop serving
+		c.rotate()
+		if since := must(c.operator().Secret(c.Context())).Since; since.After(time.Now()) {
+			t.Errorf("the rotation is dated %s", since)
+		}
 	})
 }
