@@ -17,7 +17,7 @@ import (
 func (n *Node) startLive(metrics prometheus.Registerer, posts live.Posts, inbox live.Inbox, timelines live.Timelines) streams {
 	n.live = live.New(live.Config{
 		Store: n.store, Ring: (*liveRing)(n), Posts: posts, Inbox: inbox, Timelines: timelines,
-		StableFor: n.store.StableFor, Steady: n.store.Steady, Watermarks: n.store.Watermarks(),
+		StableFor: n.store.StableFor, Steady: n.store.Steady, HadOutage: n.store.HadOutage, Watermarks: n.store.Watermarks(),
 		Now: n.deps.Now, MaxStreams: n.cfg.MaxStreams, Logger: n.log, Metrics: metrics,
 	})
 	n.listeners.add(n.live.Listen)

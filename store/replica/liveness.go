@@ -2,6 +2,7 @@ package replica
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"grapevine/p2p"
@@ -27,10 +28,11 @@ const steadyAfter = 10 * time.Second
 // Steady reports whether all members are reachable, and neither reachability nor the ring has
 // changed within steadyAfter.
 func (s *Store) Steady() bool {
-	return time.Since(s.started)-time.Duration(s.topologyChanged.Load()) >= steadyAfter && s.reachesAll()
+	return time.Since(s.started)-time.Duration(s.topologyChanged.Load()) >= steadyAfter && s.ReachesAll()
 }
 
-func (s *Store) reachesAll() bool {
+// ReachesAll reports whether all members are reachable.
+func (s *Store) ReachesAll() bool {
 	place := s.placement.Load()
 	return place != nil && !slices.ContainsFunc(place.ring.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && !s.alive(m.Node) })
 }
@@ -41,7 +43,39 @@ func (s *Store) StableFor() time.Duration {
 }
 
 // FailureIsFresh reports whether the failure that a read has met was just noticed, or is not noticed yet.
-func (s *Store) FailureIsFresh() bool { return s.StableFor() < retryTime || s.reachesAll() }
+func (s *Store) FailureIsFresh() bool { return s.StableFor() < retryTime || s.ReachesAll() }
+
+// outages remembers when peers that have returned were unreachable, by the monotonic clock.
+type outages struct {
+	mu   sync.Mutex
+	lost map[p2p.NodeID]time.Time // since when, for those that have not returned
+	past []outage                 // oldest first
+}
+
+type outage struct{ began, ended time.Time }
+
+const maxOutages = 256
+
+func (o *outages) note(peer p2p.NodeID, isReachable bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.lost == nil {
+		o.lost = map[p2p.NodeID]time.Time{}
+	}
+	if began, wasLost := o.lost[peer]; !isReachable {
+		o.lost[peer] = time.Now()
+	} else if wasLost {
+		delete(o.lost, peer)
+		o.past = append(o.past[max(len(o.past)-maxOutages+1, 0):], outage{began, time.Now()})
+	}
+}
+
+// HadOutage reports whether a peer that was already unreachable some time ago has returned within another time.
+func (s *Store) HadOutage(ago, within time.Duration) bool {
+	s.outages.mu.Lock()
+	defer s.outages.mu.Unlock()
+	return slices.ContainsFunc(s.outages.past, func(o outage) bool { return time.Since(o.began) > ago && time.Since(o.ended) < within })
+}
 
 func (s *Store) noteTopologyChange() { s.topologyChanged.Store(int64(time.Since(s.started))) }
 

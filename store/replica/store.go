@@ -150,6 +150,7 @@ type Store struct {
 	newerWarning  rate.Sometimes // limits warnings about peers that run a later build
 	refusals      refusals
 	heartbeat     heartbeat
+	outages       outages
 
 	topologyChanged atomic.Int64  // time from the start to the last change of the ring or of reachability
 	peerLost        atomic.Int64  // time from the start to when a member last became unreachable

@@ -68,6 +68,7 @@ func (s *Store) runWatch() {
 			}
 			if was != is {
 				s.livenessChanges.Add(1)
+				s.outages.note(m.Node, is)
 			}
 			if was && !is {
 				s.peerLost.Store(int64(time.Since(s.started)))

@@ -85,9 +85,10 @@ type Config struct {
 	Inbox     Inbox
 	Timelines Timelines
 	// StableFor returns the time since a node last became reachable or unreachable, and Steady whether all have been
-	// reachable for a while. If they are nil, no node ever fails.
+	// reachable for a while. HadOutage is that of replica.Store. If they are nil, no node ever fails.
 	StableFor func() time.Duration
 	Steady    func() bool
+	HadOutage func(ago, within time.Duration) bool
 	// Watermarks are those of the lists. They may be nil.
 	Watermarks *watermark.Watermarks
 	// Now is the wall clock. Nil means time.Now.
@@ -109,6 +110,7 @@ func (c *Config) setDefaults() {
 	}
 	if c.StableFor == nil {
 		c.StableFor, c.Steady = func() time.Duration { return healTime }, func() bool { return true }
+		c.HadOutage = func(_, _ time.Duration) bool { return false }
 	}
 	if c.MaxStreams == 0 {
 		c.MaxStreams = DefaultMaxStreams

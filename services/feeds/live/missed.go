@@ -62,6 +62,28 @@ func (st *Stream) suspect(m *missedChanges) (gaps []Event) {
 	return gaps
 }
 
+// gapsBelow returns a gap for each resumed channel in which a split, which has healed since, may have
+// left posts that are older than all that its mark remembers.
+func (st *Stream) gapsBelow(from cursor) (gaps []Event) {
+	now := st.s.cfg.Now()
+	for _, ch := range st.channels {
+		sent := from.markOf(ch).sent
+		if sent == nil {
+			continue
+		}
+		oldest := time.UnixMilli(sent.from)
+		if ch.list == public {
+			if oldest = sent.since(); oldest.UnixMilli() == sent.from { // nothing older is owed
+				continue
+			}
+		}
+		if st.s.cfg.HadOutage(now.Sub(oldest)-pollTicks*tickInterval, now.Sub(time.UnixMilli(sent.at))+settleTime) {
+			gaps = append(gaps, st.gap(ch, ""))
+		}
+	}
+	return gaps
+}
+
 // verify reads the suspect posts of all channels, and returns their deletions and edits. Those that cannot be read are retried.
 func (st *Stream) verify(ctx context.Context) (events []Event) {
 	for _, ch := range st.channels {

@@ -240,6 +240,7 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 		w.Await(ctx, watermark.Notifications, w.Now(), true)
 	}
 	st.queueOpenEvent()
+	st.pending = append(st.pending, st.gapsBelow(from)...)
 	return nil
 }
 
