@@ -47,7 +47,7 @@ func (s *Service) writeBlock(tx context.Context, user, id string) error {
 	ms = append(ms, forgotten...)
 	block := store.Mutation{Key: schema.Block(user, id), Op: store.Put}
 	if len(ms) == 0 {
-		block.If = store.IfAbsent
+		block.If = s.unlessRepeated()
 	}
 	return s.change(tx, append(ms, block)...)
 }

@@ -45,6 +45,8 @@ type Config struct {
 	Now func() time.Time
 	// Cache holds readers' blocks, mutes and follows, and counts. If nil, nothing is cached.
 	Cache *memo.Cache
+	// ReachesAll reports whether all nodes are reachable. Nil means always.
+	ReachesAll func() bool
 }
 
 // Service implements the operations on relations. It is safe for concurrent use.
@@ -57,6 +59,8 @@ type Service struct {
 	followed *memo.Memo[followed]
 	counts   *memo.Memo[counted]
 	domains  *memo.Memo[domainSet]
+
+	reachesAll func() bool // may be nil
 }
 
 // New returns a Service.
@@ -64,7 +68,7 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache, reachesAll: cfg.ReachesAll}
 	s.hidden = memo.New(cfg.Cache, memo.Func[hiddenSet]{Name: "blocks", Compute: memo.Each(s.readHidden), Size: hiddenSet.size})
 	s.domains = memo.New(cfg.Cache, memo.Func[domainSet]{Name: "domain_blocks", Compute: memo.Each(s.readDomains), Size: domainSet.size})
 	s.followed = memo.New(cfg.Cache, memo.Func[followed]{Name: "follows", Compute: memo.Each(s.readFollowed), Size: followed.size})
@@ -164,6 +168,15 @@ func (s *Service) Unfollow(ctx context.Context, who social.Identity, follower, f
 		}
 	}
 	return s.change(ctx, ms...)
+}
+
+// unlessRepeated is the condition for a block or mute, with which a repeat keeps its time. There is none while a node is
+// unreachable: that node may have an earlier removal, which only a new version of the row survives.
+func (s *Service) unlessRepeated() store.Condition {
+	if s.reachesAll != nil && !s.reachesAll() {
+		return store.Always
+	}
+	return store.IfAbsent
 }
 
 func (s *Service) change(ctx context.Context, ms ...store.Mutation) error {

@@ -42,7 +42,7 @@ func (s *Service) MuteWith(ctx context.Context, who social.Identity, ref, other 
 
 // muteFully writes a mute without options. If there is one already, it keeps its time.
 func (s *Service) muteFully(ctx context.Context, mute store.Mutation) error {
-	err := s.change(ctx, store.Mutation{Key: mute.Key, Op: store.Put, If: store.IfAbsent})
+	err := s.change(ctx, store.Mutation{Key: mute.Key, Op: store.Put, If: s.unlessRepeated()})
 	if !errors.Is(err, store.ErrExists) {
 		return err
 	}
