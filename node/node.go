@@ -187,7 +187,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return fmt.Errorf("users: %w", err)
 	}
 	n.sweep(accounts.EncryptFactors())
-	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache})
+	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache, ReachesAll: n.store.ReachesAll})
 	var postService *posts.Service // it asks federation for remote accounts, which in turn stores posts
 	var moderators *moderation.Service
 	servers := n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
@@ -198,9 +198,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	})
 	timelines := n.startTimelines(postService)
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
-	n.parts.add("poll closing", n.onceSureOfTime(func(ctx context.Context) {
-		postService.ClosePolls(ctx, n.store, func(slot store.Slot) bool { return n.store.Leads(n.store.Ring().PartitionOf(slot)) })
-	}))
+	n.parts.add("poll closing", n.onceSureOfTime(func(ctx context.Context) { postService.ClosePolls(ctx, n.store, n.leadsSlot) }))
+	n.parts.add("pending mentions", n.onceServing(func(ctx context.Context) { postService.CompleteMentions(ctx, n.store, n.leadsSlot) }))
 	if err := n.startFanout(metrics); err != nil {
 		return err
 	}

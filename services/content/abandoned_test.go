@@ -73,3 +73,21 @@ func TestOnlyTheAcknowledgedAttemptOfAPostStaysAndKeepsItsMedia(t *testing.T) {
 		})
 	}
 }
+
+func TestAnAbandonedRemovalDoesNotEndALaterBlockOrMute(t *testing.T) {
+	for _, list := range []string{"blocks", "mutes"} {
+		t.Run(list, func(t *testing.T) {
+			duringPause(t, func(s *simcluster.Simulation, ada *simcluster.Account, pause, resume func()) {
+				eve := s.SignUp(0, "eve"+ada.ID[20:])
+				path := "/v1/users/me/" + list + "/" + eve.ID
+				s.Expect(http.StatusNoContent, 0, ada, "PUT", path, nil, nil)
+				s.Settle()
+				pause()
+				s.Send(0, ada, "DELETE", path, "")
+				s.Expect(http.StatusNoContent, 0, ada, "PUT", path, nil, nil)
+				resume()
+				s.Equal("["+eve.ID+"]", s.AppSees(0, ada, "/api/v1/"+list))
+			})
+		})
+	}
+}

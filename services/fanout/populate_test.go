@@ -117,7 +117,7 @@ func (w *fixture) populate(l *log) population {
 		schema.Grant(ann.User, notice.ID),
 		schema.Alias(ann.User, "ann@example.org"), schema.Received(ann.User, "a like"), schema.SigningKey(ann.User),
 		schema.DomainBlock(ann.User, "far.example"), schema.CrossFollow(schema.Following(ann.User, bob.User), "far.example"),
-		schema.RemotePublic(post), schema.RemoteReader(post, bob.User),
+		schema.RemotePublic(post), schema.RemoteReader(post, bob.User), schema.PutPendingMention(post, "zed", nil).Key,
 		schema.AcceptedSender(ann.User, bob.User), schema.AcceptedSender(bob.User, ann.User),
 		schema.Address(ann.User, "ann@example.org"), schema.RecoveryCode(ann.User, "code"),
 		schema.Channel(ann.User, notice.ID), schema.ChannelMember(ann.User, notice.ID, bob.User), schema.ChannelMember(bob.User, bobs, ann.User),

@@ -12,6 +12,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 	"grapevine/testnet/simcluster"
 )
 
@@ -148,9 +149,59 @@ func TestAPostThatArrivesAfterManyNewerOnesIsAGap(t *testing.T) {
 				s.Post(0, reader, "newer")
 			}
 			s.Equal("0 <nil>", strings.Count(l.Body(), "event: gap"), ctx.Err())
+			hasGap := func(after string) bool {
+				resumed := s.Listen(1, reader, "home", after)
+				defer resumed.Stop()
+				s.Settle()
+				return strings.Contains(resumed.Body(), "event: gap")
+			}
+			s.Settle()
+			during := l.Last()
 			s.Net.Heal()
 			s.Settle()
 			s.Equal("true context canceled", strings.Contains(l.Body(), "event: gap"), ctx.Err()) // the app's stream is closed
+			s.Post(0, reader, "afterwards")
+			s.Settle()
+			s.Equal("true false", hasGap(during), hasGap(l.Last()))
 		})
 	}
+}
+
+func TestANameOnTheOtherSideOfASplitIsMentionedAfterTheHeal(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		ada, _, _, split := splitScene(s)
+		names := map[bool]string{}
+		for i := 0; len(names) < 2; i++ {
+			names[s.OwnsSlot(0, schema.Name(fmt.Sprint("name", i)).Slot)] = fmt.Sprint("name", i)
+		}
+		near, far := s.SignUp(1, names[true]), s.SignUp(1, names[false])
+		both := fmt.Sprintf("@%s @%s@example.com", names[true], names[false])
+		edit := func(id, text string) {
+			s.Expect(http.StatusOK, 0, ada, "PATCH", "/v1/posts/"+id, map[string]string{"text": text}, nil)
+		}
+		mentions := func(id string) []string {
+			var p social.Post
+			s.Expect(http.StatusOK, 0, ada, "GET", "/v1/posts/"+id, nil, &p)
+			return p.Mentions
+		}
+		s.Settle()
+		split()
+		kept, added, removed := s.Post(0, ada, both), s.Post(0, ada, "nobody"), s.Post(0, ada, both)
+		edit(added, both)
+		edit(removed, "nobody")
+		s.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/posts/"+s.Post(0, ada, both), nil, nil)
+		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", simcluster.DirectPost(both, ada.ID), nil)
+		s.Equal("["+near.ID+"]", mentions(kept))
+		time.Sleep(time.Minute)
+		s.Net.Heal()
+		s.Settle()
+		s.Equal(fmt.Sprintf("[%s %s] [%[1]s %[2]s] []", near.ID, far.ID), mentions(kept), mentions(added), mentions(removed))
+		s.Equal("2 2", len(s.AppSees(1, near, "/api/v1/notifications")), len(s.AppSees(1, far, "/api/v1/notifications")))
+		edit(kept, "nobody")
+		s.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/posts/"+added, nil, nil)
+		holds(s, 1, far, schema.FamilyMentioned, 0)
+		pending, err := s.Nodes[0].Store().ScanIndexHeld(store.IndexRange{Family: schema.FamilyPendingMention, Limit: 1})
+		s.Equal("[] <nil>", pending, err)
+	})
 }

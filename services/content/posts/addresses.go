@@ -3,7 +3,6 @@ package posts
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -111,8 +110,6 @@ func (s *Service) AddMentions(ctx context.Context, id string, accounts map[strin
 		if !rows[0].Exists() || len(accounts) == 0 {
 			return nil
 		}
-		all := maps.Clone(accounts)
-		maps.Copy(all, schema.LateNames(rows[0]))
-		return s.mark(tx, schema.Set(schema.Post(id), store.FieldValue{ID: schema.FieldLateNames, Value: schema.Document(all)}))
+		return s.mark(tx, schema.AddLateNames(id, rows[0], accounts))
 	})
 }

@@ -183,15 +183,17 @@ func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store
 	return p, write, nil
 }
 
-// mentionsIn finds the entities of a new post, and sets n.Names. If names cannot be resolved, they
-// remain plain text, unless they determine the recipients.
+// mentionsIn finds the entities of a new post, and sets n.Names. Names that cannot be resolved are
+// left for later, unless they determine the recipients.
 func (s *Service) mentionsIn(ctx context.Context, n *social.NewPost) ([]text.Entity, error) {
-	found, users, err := s.resolveNames(ctx, n.Text, s.hosts(n.Host), n.Names)
-	if err == nil {
-		users, err = s.addAddresses(ctx, n.Text, found, users, lookupWait(n.LocalOnly, mentionsAreRecipients(*n)))
+	canWait := func(err error) bool {
+		return (errors.Is(err, store.ErrUnavailable) || social.KindOf(err) == social.Unavailable) && !mentionsAreRecipients(*n)
 	}
-	if (errors.Is(err, store.ErrUnavailable) || social.KindOf(err) == social.Unavailable) && !mentionsAreRecipients(*n) {
-		err = nil
+	found, users, err := s.resolveNames(ctx, n.Text, s.hosts(n.Host), n.Names)
+	if err == nil || canWait(err) && n.AllowedMentions == nil {
+		if users, err = s.addAddresses(ctx, n.Text, found, users, lookupWait(n.LocalOnly, mentionsAreRecipients(*n))); canWait(err) {
+			err = nil
+		}
 	}
 	n.Names = users
 	return text.ResolveAddresses(n.Text, found, users), err

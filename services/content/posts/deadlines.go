@@ -16,8 +16,8 @@ const (
 	deadlinesAtOnce  = 500
 )
 
-// Deadlines is the part of the store that ClosePolls needs.
-type Deadlines interface {
+// HeldRows is the part of the store that background work needs.
+type HeldRows interface {
 	// ScanIndexHeld reads rows of an indexed family from this node's disk.
 	ScanIndexHeld(store.IndexRange) ([]store.Entry, error)
 }
@@ -25,7 +25,7 @@ type Deadlines interface {
 // ClosePolls removes the deadline rows of polls that have ended, until ctx ends. Fan-out then
 // notifies their authors and voters. leads reports whether this node leads the partition of a slot.
 // Failures are retried a second later.
-func (s *Service) ClosePolls(ctx context.Context, held Deadlines, leads func(store.Slot) bool) {
+func (s *Service) ClosePolls(ctx context.Context, held HeldRows, leads func(store.Slot) bool) {
 	tick := time.NewTicker(deadlineInterval)
 	defer tick.Stop()
 	var ending *watermark.Span // the notifications of a poll are dated by its end

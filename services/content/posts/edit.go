@@ -16,7 +16,7 @@ import (
 )
 
 // Revise changes a post by who. The previous text is kept. The mentions change with the text,
-// except for direct posts and while names cannot be resolved. Recipients never change. Media
+// except for direct posts. Recipients never change. Media
 // that the post no longer has are deleted.
 func (s *Service) Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error) {
 	if patch.Text != nil {
@@ -128,12 +128,12 @@ func setLanguage(p *social.Post, to *string, m *store.Mutation) error {
 // post row, and the second creates the edit row.
 func (s *Service) setText(ctx context.Context, p *social.Post, t, host string) ([]store.Mutation, error) {
 	at := p.NextUpdate(s.now())
-	found, users, err := s.resolveNames(ctx, t, append(s.hosts(host), text.HostsOf(p.Text, p.Entities)...), nil)
+	hosts := append(s.hosts(host), text.HostsOf(p.Text, p.Entities)...)
+	found, users, err := s.resolveNames(ctx, t, hosts, nil)
 	switch {
 	case errors.Is(err, store.ErrUnavailable):
-		users = map[string]string{} // the users that the post mentioned before
-		for _, e := range p.Entities {
-			users[e.Username] = e.User
+		for _, e := range p.Entities { // the users that the post mentioned before
+			users[e.Username] = cmp.Or(users[e.Username], e.User)
 		}
 	case err != nil:
 		return nil, err
@@ -142,15 +142,13 @@ func (s *Service) setText(ctx context.Context, p *social.Post, t, host string) (
 	found = text.ResolveAddresses(t, found, users)
 	var mentioning []store.FieldValue
 	if p.Visibility != social.Direct {
-		if err == nil {
-			p.Mentions = union(text.UsersOf(found), p.To)
-		}
+		p.Mentions = union(text.UsersOf(found), p.To)
 		mentioning = []store.FieldValue{{ID: schema.FieldEditMentions, Value: schema.EncodeTexts(p.Mentions)}}
 	}
 	edit := newText(p.ID, at, t, mentioning)
 	edit[0].Fields = append(edit[0].Fields, schema.Named(t, found)...)
 	p.Text, p.EditedAt, p.Tags, p.Entities = t, &at, text.TagsOf(found), found
-	return edit, nil
+	return append(edit, pendingMentions(p.ID, t, hosts, users)...), nil
 }
 
 func (s *Service) editable(ctx context.Context, p social.Post) error {

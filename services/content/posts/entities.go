@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"sync"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/text"
@@ -14,19 +16,38 @@ import (
 )
 
 // resolveNames returns the entities of a text, and the ids of the mentioned users by name. If the
-// text was written earlier, earlier holds the ids that the names referred to then.
+// text was written earlier, earlier holds the ids that the names referred to then. With store.ErrUnavailable,
+// users has the names that are reachable.
 func (s *Service) resolveNames(ctx context.Context, t string, hosts []string, earlier map[string]string) (found []text.Entity, users map[string]string, err error) {
 	found = text.Entities(t, hosts...)
 	names := text.NamesOf(found)
 	if len(names) == 0 {
 		return found, nil, nil
 	}
+	if users, err = s.holders(ctx, names, earlier); !errors.Is(err, store.ErrUnavailable) {
+		return found, users, err
+	}
+	each := make([]map[string]string, len(names))
+	var lookups sync.WaitGroup
+	for i := 0; len(names) > 1 && i < len(names); i++ {
+		lookups.Go(func() { each[i], _ = s.holders(ctx, names[i:i+1], earlier) }) // err already reports a failure
+	}
+	lookups.Wait()
+	users = map[string]string{}
+	for _, some := range slices.Insert(each, 0, earlier) {
+		maps.Copy(users, some)
+	}
+	return found, users, err
+}
+
+// holders returns the ids of the users who hold some names, or held them earlier. It has "" for an unknown name.
+func (s *Service) holders(ctx context.Context, names []string, earlier map[string]string) (map[string]string, error) {
 	ids, err := s.users.IDs(ctx, names)
 	if err == nil && slices.Contains(ids, "") { // the name may just have been claimed through another node
 		ids, err = consistency.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.users.IDs(ctx, names) })
 	}
 	if err != nil {
-		return found, nil, fmt.Errorf("resolve mentions: %w", err)
+		return nil, fmt.Errorf("resolve mentions: %w", err)
 	}
 	for i, name := range names {
 		if id, known := earlier[name]; known {
@@ -36,18 +57,18 @@ func (s *Service) resolveNames(ctx context.Context, t string, hosts []string, ea
 	holders := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" })
 	accounts, err := optional(s.accounts(ctx, holders...))
 	if err != nil {
-		return found, nil, fmt.Errorf("resolve mentions: %w", err)
+		return nil, fmt.Errorf("resolve mentions: %w", err)
 	}
 	for i, a := range accounts {
 		if a.standing.Hidden() { // treat the name as unknown
 			ids[slices.Index(ids, holders[i])] = ""
 		}
 	}
-	users = map[string]string{}
+	users := map[string]string{}
 	for i, id := range ids {
 		users[names[i]] = id
 	}
-	return found, users, nil
+	return users, nil
 }
 
 // hosts returns the hosts on which an address counts as a mention: the host of the public URL or,

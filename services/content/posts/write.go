@@ -78,6 +78,7 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 		if s.mayBeLocal(ctx, n, p) {
 			write.Mutations[1].Fields = append(write.Mutations[1].Fields, schema.Flag(schema.FieldMayBeLocal, true))
 		}
+		write.Mutations = append(write.Mutations, pendingMentions(p.ID, p.Text, s.hosts(n.Host), n.Names)...)
 		if err := remember(&write, p.ID); err != nil {
 			return social.Post{}, err
 		}
@@ -106,7 +107,7 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 	case isUndecided(n, p), s.mayBeLocal(ctx, kept, p):
 		return n, errNoDefault
 	}
-	if len(kept.Names) == 0 {
+	if kept.Names == nil {
 		kept.Host = ""
 	}
 	return kept, cmp.Or(validatePoll(n.Poll, at), s.vet(ctx, p, true))

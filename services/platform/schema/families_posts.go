@@ -35,7 +35,7 @@ var (
 	FieldMediaDetails  = field(Field{Number: 59, Name: "details of media"}, FamilyPost) // of each file, what FieldMedia has no place for
 	FieldLocalOnly     = field(Field{Number: 71, Name: "local-only"}, FamilyPost, FamilyAuthorPost)
 	FieldLateParent    = field(Field{Number: 72, Name: "late parent"}, FamilyPost)   // its parent, if that arrived later
-	FieldLateNames     = field(Field{Number: 73, Name: "late mentions"}, FamilyPost) // the accounts of addresses that were resolved later
+	FieldLateNames     = field(Field{Number: 73, Name: "late mentions"}, FamilyPost) // the accounts of names and addresses that were resolved later
 	FieldQuoteApproval = field(Field{Number: 74, Name: "approval of the quote"}, FamilyPost)
 	FieldAmended       = field(Field{Number: 77, Name: "amended at"}, FamilyPost) // see Amend
 	FieldEditedAt      = field(Field{Number: 78, Name: "edited at"}, FamilyPost)  // the time of the last edit that kept the text
@@ -68,6 +68,10 @@ var (
 	FieldReplaced       = field(Field{Number: 39, Name: "replaced details"}, FamilyEdit) // the Details that the post had before
 	FieldReplacedMarkup = field(Field{Number: 81, Name: "replaced HTML"}, FamilyEdit)    // the HTML that the post had before
 	FieldEditTags       = field(Field{Number: 82, Name: "hashtags"}, FamilyEdit)         // the hashtags that were declared for its text
+
+	FamilyPendingMention = family(Kind{Number: 185, Name: "pending mentions", Key: Parts{postID("post"), label("name")},
+		Origin: source, Lifetime: withPost, Handler: nobody, Indexed: true, Feature: LateMentions,
+		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
 
 	FamilyTagged = family(Kind{Number: 25, Name: "hashtag", Key: Parts{label("tag"), postID("post")},
 		Origin: from(FamilyAuthorPost, FamilyEdit), Lifetime: withPost, Handler: nobody, Cached: true, Stream: store.Published})

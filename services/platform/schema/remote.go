@@ -209,12 +209,6 @@ func IsLastingAlias(row crdt.Row) bool {
 // own, so that they cannot crowd out the posts of members.
 func RemotePublic(post string) store.Key { return pair(FamilyRemotePublic, post, "public") }
 
-// LateNames reads the FieldLateNames of a post row: the ids of accounts, by address.
-func LateNames(row crdt.Row) (names map[string]string) {
-	_ = decodeOptional(row, FieldLateNames, &names) // without them, the addresses are plain text
-	return names
-}
-
 // DomainRule is the key of the Document of a social.DomainRule.
 func DomainRule(domain string) store.Key { return pair(FamilyDomainRule, social.Operators, domain) }
 

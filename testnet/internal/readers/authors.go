@@ -15,8 +15,6 @@ type post struct {
 	id, key string
 	by      account
 	made    period
-	// mentions is false if the reader's name was unreachable, and has stayed plain text.
-	mentions bool
 	// texts has the last text that was acknowledged, and the later ones whose outcome is unknown.
 	texts []string
 	// isDropped means that a request for it got no response. Nobody else can know that, so it may exist twice.
@@ -71,10 +69,7 @@ func (c *Community) newText(key string) string {
 func (c *Community) post(ctx context.Context, by account) *post {
 	p := &post{key: fmt.Sprint("post-", c.draw(1<<30)), by: by, made: period{from: time.Now()}}
 	p.texts = []string{c.newText(p.key)}
-	var made struct {
-		ID       string
-		Mentions []any
-	}
+	var made struct{ ID string }
 	r := request{line: "POST /v1/posts", by: by, key: p.key, body: object{"text": p.texts[0], "visibility": "public"}, out: &made, isDropped: &p.isDropped}
 	if c.draw(2) == 0 {
 		r.line, r.body = "POST /api/v1/statuses", object{"status": p.texts[0], "visibility": "public"}
@@ -82,7 +77,7 @@ func (c *Community) post(ctx context.Context, by account) *post {
 	if !c.insist(ctx, r) {
 		return nil
 	}
-	p.id, p.made.to, p.mentions = made.ID, time.Now(), len(made.Mentions) > 0
+	p.id, p.made.to = made.ID, time.Now()
 	if at := social.TimeOf(p.id); at.Before(p.made.from.Add(-time.Second)) || at.After(p.made.to.Add(time.Second)) {
 		c.fail(DatedRight, "%s was made at %s, and is dated %s", p.key, p.made.from.UTC(), at)
 	}

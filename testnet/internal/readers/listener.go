@@ -99,7 +99,7 @@ func (l *listener) lacks(p *post) string {
 	case p.mayBeDeleted || p.made.from.Before(l.reloaded):
 	case at(posted).IsZero():
 		return posted
-	case at(notified).IsZero() && p.mentions:
+	case at(notified).IsZero():
 		return notified
 	}
 	return ""
