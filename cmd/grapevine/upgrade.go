@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"net/http"
+	"strings"
 
 	"grapevine/node/client"
 )
@@ -54,7 +56,12 @@ func (v *finalizeVerb) Run(c *console) (err error) {
 	if err != nil {
 		return err
 	}
-	if u, err = c.client.FinalizeUpgrade(c.ctx); err != nil {
+	u, err = c.client.FinalizeUpgrade(c.ctx)
+	if p, ok := errors.AsType[*client.Problem](err); ok && p.Status == http.StatusConflict {
+		what, do, _ := strings.Cut(p.Detail, "; ")
+		return &hinted{errors.New(what), do}
+	}
+	if err != nil {
 		return c.withAdvice(err)
 	}
 	return printUpgrade(c, u)
