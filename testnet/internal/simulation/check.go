@@ -31,6 +31,7 @@ func (w *world) check(Action) {
 	defer w.speedUp()()
 	w.correctClocks()
 	w.restartAll()
+	w.forgetDeparted()
 	w.awaitClients()
 	if w.trace.failed() != nil {
 		return

@@ -1,12 +1,19 @@
 package simulation
 
-// leave makes a node leave, unless fewer than two others would remain.
+import (
+	"slices"
+
+	"grapevine/store/ring"
+)
+
+// leave makes a node leave, unless there are fewer than two others, or all of them are leaving.
 func (w *world) leave(a Action) {
 	p := w.peer(a.Node)
 	n, _ := p.running()
-	if n == nil || w.others(p) < 2 {
+	if n == nil || w.others(p) < 2 || !slices.ContainsFunc(w.peers, func(o *peer) bool { return o != p && o.member && !o.gone && !o.leaving }) {
 		return
 	}
+	p.leaving = true
 	if err := n.Store().Leave(); err != nil {
 		w.trace.event("  %s does not leave: %v", p.id, err)
 	}
@@ -64,4 +71,31 @@ func (w *world) forget(a Action) {
 	if err := n.Store().Forget(p.id); err != nil {
 		w.trace.event("  %s is not forgotten: %v", p.id, err)
 	}
+}
+
+// forgetDeparted forgets the nodes that have left, if all that knew of it have lost their disks, as an operator would.
+func (w *world) forgetDeparted() {
+	if w.faults.weight.Load() == w.faults.atCheck {
+		return
+	}
+	for _, p := range w.peers {
+		if !p.gone || slices.ContainsFunc(w.peers, func(o *peer) bool { return o.seesAsGone(p) }) {
+			continue
+		}
+		w.lose()
+		for _, o := range w.peers {
+			if n, _ := o.running(); n != nil && n.Store().Forget(p.id) == nil {
+				w.trace.event("  %s forgets %s", o.id, p.id)
+			}
+		}
+	}
+}
+
+func (p *peer) seesAsGone(other *peer) bool {
+	n, _ := p.running()
+	if n == nil || n.Store().RingView() == nil {
+		return false
+	}
+	m, _ := n.Store().RingView().Member(other.id)
+	return m.State == ring.Gone
 }

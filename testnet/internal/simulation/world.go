@@ -85,6 +85,7 @@ type peer struct {
 	bootstraps bool // it bootstraps the cluster at its first start
 	member     bool // its disk belongs to a member of the cluster
 	gone       bool // it has left, and its disk was discarded
+	leaving    bool // it was told to leave
 	seenBirths seenBirths
 
 	mu   sync.Mutex
