@@ -69,7 +69,7 @@ func (s *session) removeFile(a Action, f *upload) {
 		return err
 	})
 	s.w.trace.event("  %s removed %s: on %d copies, replied %v, error %v", s.name, f.id, receipt.Copies, replied, err)
-	if replied && err == nil {
+	if replied && err == nil && s.w.ledger.holds(f.kept) { // a session does not wait for writes that may be lost
 		f.removed = &promise{receipt.Copies, losses}
 	}
 }
