@@ -24,6 +24,9 @@ const (
 	// used up. Then there is one call per callInterval, and so a round every 200 ms to 1 s, and readers do not wait.
 	minCalls, maxCalls      = 4, 20
 	callInterval, callBurst = 50 * time.Millisecond, 128
+	// Readers that require an item wait even then. Their rounds have a higher limit, so that a node's calls
+	// do not grow with the cluster. A round counts as at most maxUrgentCalls, or it would come too late.
+	urgentInterval, maxUrgentCalls = 10 * time.Millisecond, 50
 	// A reader waits for at most shortWait, or for longWait if it requires an item.
 	shortWait, longWait = 250 * time.Millisecond, 2 * time.Second
 	// nearRound is the longest round for which readers wait although it involves another zone.
@@ -137,6 +140,7 @@ func (w *Watermarks) want(d Depth, item time.Time, required bool) <-chan struct{
 // Run makes rounds until ctx ends. ask passes its time to the peers' Tracker.Report. When it returns, this
 // node's caches must have all that the peers had committed when they reported.
 func (w *Watermarks) Run(ctx context.Context, ask func(ctx context.Context, since int64) Round) {
+	limit := rate.NewLimiter(rate.Every(urgentInterval), callBurst)
 	for began, calls := (time.Time{}), 0; ; {
 		select {
 		case <-ctx.Done():
@@ -151,6 +155,7 @@ func (w *Watermarks) Run(ctx context.Context, ask func(ctx context.Context, sinc
 		calls = min(max(len(round.Reports), minCalls), maxCalls)
 		w.pace.AllowN(time.Now(), calls)
 		w.advance(round, combine(append(round.Reports, w.Report(since))), time.Since(began))
+		sleep(ctx, limit.ReserveN(began, min(len(round.Reports), maxUrgentCalls)).Delay(), nil)
 	}
 }
 
