@@ -43,6 +43,7 @@ type world struct {
 
 	hidden  map[string]bool // posts that nobody may see
 	early   string          // a post that only one owner has yet
+	arrival time.Time       // until then, no reachable owner has it
 	actions sync.Map        // the kinds of notifications by id
 }
 
@@ -53,7 +54,7 @@ func (w *world) Fresh(ctx context.Context, _ social.Identity, ids []string, _ so
 	all, absent := shown(ids), make([]bool, len(ids))
 	for i, id := range ids {
 		r := store.RequestOf(ctx)
-		absent[i] = id == w.early && (r == nil || r.Consistency != store.Everyone)
+		absent[i] = id == w.early && (r == nil || r.Consistency != store.Everyone || time.Now().Before(w.arrival))
 		if w.hidden[id] || absent[i] {
 			all[i] = nil
 		}
@@ -248,6 +249,20 @@ func TestPostIsSentWhenItsEntryArrivesBeforeReplication(t *testing.T) {
 		s := w.open(0, "tag:t")
 		defer s.Close()
 		w.early = social.NewID(7, time.Now())
+		w.put(schema.Tagged("t", w.early))
+		wantPost(t, s, w.early)
+	})
+}
+
+func TestPostIsSentWhenASplitThatIsNotYetNoticedDelaysIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, func(c *live.Config) { // so that it retries every second
+			c.StableFor, c.Steady = func() time.Duration { return 0 }, func() bool { return true }
+		})
+		defer w.close()
+		s := w.open(0, "tag:t")
+		defer s.Close()
+		w.early, w.arrival = social.NewID(7, time.Now()), time.Now().Add(2500*time.Millisecond)
 		w.put(schema.Tagged("t", w.early))
 		wantPost(t, s, w.early)
 	})

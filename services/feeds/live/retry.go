@@ -15,6 +15,9 @@ import (
 // settleTime is how long after a change of reachability an entry may arrive without its item. That may then take until the heal.
 const settleTime = 10 * time.Second
 
+// noticeTime is the longest that it takes to notice a failure.
+const noticeTime = 4 * time.Second
+
 // send returns the events for some entries of a channel, without an id. seen is the vector of the channel's list before them.
 func (st *Stream) send(ctx context.Context, at int, entries []entry, seen *causal.Vector, gap bool) []Event {
 	ch := &st.channels[at]
@@ -46,9 +49,9 @@ func (st *Stream) send(ctx context.Context, at int, entries []entry, seen *causa
 	return st.events(*ch, at, entries, items, gap)
 }
 
-// mayBeLate reports whether the missing item of an entry may still arrive. At the first try, a failure may not have been noticed yet.
+// mayBeLate reports whether the missing item of an entry may still arrive. At first, a failure may not have been noticed yet.
 func (st *Stream) mayBeLate(e entry) bool {
-	return e.tried == nil || !st.s.cfg.Steady() && st.s.cfg.StableFor() < time.Since(*e.tried)+settleTime
+	return e.tried == nil || time.Since(*e.tried) < noticeTime || !st.s.cfg.Steady() && st.s.cfg.StableFor() < time.Since(*e.tried)+settleTime
 }
 
 // retrySoon makes Next call retry.
