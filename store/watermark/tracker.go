@@ -4,7 +4,8 @@
 package watermark
 
 import (
-	"slices"
+	"bytes"
+	"encoding/binary"
 	"sync"
 	"time"
 )
@@ -30,7 +31,8 @@ const (
 
 // Tracker records a node's work within the Horizon. It is safe for concurrent use. A nil Tracker records nothing.
 type Tracker struct {
-	now func() time.Time
+	now     func() time.Time
+	started time.Time // only its monotonic reading is used
 
 	mu     sync.Mutex
 	spans  [stages][]*Span // by start
@@ -38,12 +40,12 @@ type Tracker struct {
 }
 
 // NewTracker returns a Tracker for the clock that IDs are made from.
-func NewTracker(now func() time.Time) *Tracker { return &Tracker{now: now} }
+func NewTracker(now func() time.Time) *Tracker { return &Tracker{now: now, started: time.Now()} }
 
 // Span is work in progress. A nil Span is valid.
 type Span struct {
 	tracker      *Tracker
-	began, ended time.Time // monotonic
+	began, ended time.Duration // since the Tracker started
 	open         int
 }
 
@@ -58,10 +60,10 @@ func (t *Tracker) Begin(stage Stage) *Span {
 }
 
 func (t *Tracker) begin(stage Stage) *Span {
-	now, all := time.Now(), t.spans[stage]
-	if len(all) == 0 || now.Sub(all[len(all)-1].began) > resolution {
+	now, all := time.Since(t.started), t.spans[stage]
+	if len(all) == 0 || now-all[len(all)-1].began > resolution {
 		all = append(all, &Span{tracker: t, began: now})
-		for now.Sub(all[0].began) > Horizon {
+		for now-all[0].began > Horizon {
 			all = all[1:]
 		}
 		t.spans[stage] = all
@@ -110,37 +112,32 @@ func (s *Span) End() {
 	if s != nil {
 		s.tracker.mu.Lock()
 		defer s.tracker.mu.Unlock()
-		s.open, s.ended = s.open-1, time.Now()
+		s.open, s.ended = s.open-1, time.Since(s.tracker.started)
 	}
 }
 
 // Report is a node's recent work, in Unix microseconds.
 type Report struct {
-	_     struct{} `cbor:",toarray"`
-	At    int64
-	Spans [stages][]period
-}
-
-// period is a Span, as the microseconds before Report.At. Ended is negative while it is open.
-type period struct {
-	_            struct{} `cbor:",toarray"`
-	Began, Ended int64
+	_  struct{} `cbor:",toarray"`
+	At int64
+	// Spans has two varints for each Span: how long before At it began and ended. The second is negative while it is open.
+	Spans [stages][]byte
 }
 
 // Report returns the work that had not ended at a time, in Unix microseconds.
 func (t *Tracker) Report(since int64) Report {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r, now := Report{At: t.now().UnixMicro()}, time.Now()
+	r, now := Report{At: t.now().UnixMicro()}, time.Since(t.started)
 	for stage, all := range t.spans {
 		outlasts := max(r.At-since, 0) // a Span that ends within an earlier one says nothing new
 		for _, s := range all {
-			p := period{Began: now.Sub(s.began).Microseconds() + 2, Ended: now.Sub(s.ended).Microseconds()} // both it and At are rounded
+			began, ended := (now-s.began).Microseconds()+2, (now - s.ended).Microseconds() // both it and At are rounded
 			if s.open > 0 {
-				p.Ended = -1
+				ended = -1
 			}
-			if p.Ended < outlasts && p.Began <= Horizon.Microseconds() {
-				r.Spans[stage], outlasts = append(r.Spans[stage], p), p.Ended
+			if ended < outlasts && began <= Horizon.Microseconds() {
+				r.Spans[stage], outlasts = binary.AppendVarint(binary.AppendVarint(r.Spans[stage], began), ended), ended
 			}
 		}
 	}
@@ -151,8 +148,12 @@ func (t *Tracker) Report(since int64) Report {
 func doneBy(reports []Report, stage Stage, at int64) int64 {
 	earliest := at
 	for _, r := range reports {
-		if i := slices.IndexFunc(r.Spans[stage], func(p period) bool { return r.At-p.Ended > at }); i >= 0 {
-			earliest = min(earliest, r.At-r.Spans[stage][i].Began)
+		for spans := bytes.NewReader(r.Spans[stage]); spans.Len() > 0; {
+			began, _ := binary.ReadVarint(spans) // a wrong one delays items by at most the Horizon
+			if ended, err := binary.ReadVarint(spans); err == nil && r.At-ended > at {
+				earliest = min(earliest, r.At-began)
+				break
+			}
 		}
 	}
 	return earliest
