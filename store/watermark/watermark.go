@@ -24,9 +24,9 @@ const (
 	// used up. Then there is one call per callInterval, and so a round every 200 ms to 1 s, and readers do not wait.
 	minCalls, maxCalls      = 4, 20
 	callInterval, callBurst = 50 * time.Millisecond, 128
-	// Readers that require an item wait even then. Their rounds have a higher limit, so that a node's calls
-	// do not grow with the cluster. A round counts as at most maxUrgentCalls, or it would come too late.
-	urgentInterval, maxUrgentCalls = 10 * time.Millisecond, 50
+	// Readers that require an item wait even then. Their rounds have a higher limit, or a busy node
+	// would make one after another. A round counts as at most maxUrgentCalls, or it would come too late.
+	urgentInterval, maxUrgentCalls = 20 * time.Millisecond, 25
 	// A reader waits for at most shortWait, or for longWait if it requires an item.
 	shortWait, longWait = 250 * time.Millisecond, 2 * time.Second
 	// nearRound is the longest round for which readers wait although it involves another zone.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -23,7 +24,7 @@ func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFi
 	if s.prefetcher != nil {
 		reads := schema.ReaderRows(who.User)
 		slices.Reverse(reads) // the first decides whether they are fetched, and others' pages cache the account
-		own := schema.Of(schema.FamilyAuthorPost, who.User, "", true, min(max(pageReq.Limit, 1), social.MaxPage)+1)
+		own := schema.Of(schema.FamilyAuthorPost, who.User, "", true, min(max(pageReq.Limit, 1), social.MaxPage)+1+paging.Spare)
 		s.prefetcher.Prefetch(ctx, append(reads, store.RangeRead(own)))
 	}
 	depth := watermark.Posts

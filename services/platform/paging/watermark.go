@@ -16,6 +16,9 @@ import (
 // could be hidden for years.
 const maxAhead = 2 * time.Minute
 
+// Spare is how many more items BelowWatermark scans than it needs, to replace those that it holds back.
+const Spare = 6
+
 // Polled describes a list that apps poll by id. Its pages end at a watermark, so that no cursor passes an item
 // that is still on its way. The zero value is for any other list.
 type Polled struct {
@@ -59,10 +62,11 @@ func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, a
 	if older && p.AwaitCursor(ctx, after) {
 		return scan(after, limit)
 	}
-	found, err := scan(after, limit)
+	found, err := scan(after, limit+Spare)
+	isAll := len(found) < limit+Spare
 	misdated := schema.Earliest(now.Add(maxAhead))
 	var newest, required string
-	for _, item := range found {
+	for _, item := range found[:min(len(found), limit)] {
 		if id := idOf(item); id >= mark && id < misdated {
 			if newest = max(newest, id); p.requires(r, id) {
 				required = max(required, id)
@@ -70,18 +74,20 @@ func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, a
 		}
 	}
 	if err != nil || newest == "" {
-		return found, err
+		return found[:min(len(found), limit)], err
 	}
 	raised := p.await(ctx, newest, required)
-	if older {
-		found = slices.DeleteFunc(slices.Clone(found), func(item T) bool { return idOf(item) < misdated })
+	isHeldBack := func(item T) bool { return idOf(item) >= raised && (!older || idOf(item) < misdated) }
+	switch found = slices.DeleteFunc(slices.Clone(found), isHeldBack); {
+	case raised == mark && (!older || isAll || len(found) >= limit):
+		return found[:min(len(found), limit)], nil
+	case older:
+		found = slices.DeleteFunc(found, func(item T) bool { return idOf(item) < misdated })
 		rest, err := scan(raised, limit-len(found))
 		return append(found, rest...), err
 	}
-	if raised != mark {
-		found, err = scan(after, limit)
-	}
-	return slices.DeleteFunc(slices.Clone(found), func(item T) bool { return idOf(item) >= raised }), err
+	found, err = scan(after, limit)
+	return slices.DeleteFunc(slices.Clone(found), isHeldBack), err
 }
 
 // await returns the id below which a page may show items. That includes the required one, which may be
