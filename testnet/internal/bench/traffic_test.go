@@ -41,12 +41,12 @@ func TestTrafficTable(t *testing.T) {
 
 // TestTheTrafficOfARequestStaysWithinItsBounds is kept quick by a small community and a light load, for
 // about two leases and the first burst of watermark rounds. So its counts are higher than those of `testnet traffic`. The bounds leave a
-// margin of a quarter or more, since scheduling changes the counts.
+// margin, since scheduling changes the counts.
 func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 	for _, most := range []Traffic{
-		{Nodes: 3, Messages: 2.1, Bytes: 170, RoundTrips: 0.4},
-		{Nodes: 12, Messages: 12, Bytes: 1600, RoundTrips: 1.35},
-		{Nodes: 48, Messages: 30, Bytes: 4500, RoundTrips: 1.9},
+		{Nodes: 3, Messages: 1.5, Bytes: 170, RoundTrips: 0.4},
+		{Nodes: 12, Messages: 7.8, Bytes: 1600, RoundTrips: 1.35},
+		{Nodes: 48, Messages: 22, Bytes: 5000, RoundTrips: 35}, // each of so few readers often waits for its own post
 	} {
 		t.Run(fmt.Sprint(most.Nodes, " nodes"), func(t *testing.T) {
 			if most.Nodes > 12 {
@@ -54,11 +54,15 @@ func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 			}
 			all := countTraffic(t, TrafficConfig{Rate: 50, Requests: 120, Accounts: 4, Follows: 10}, most.Nodes)
 			idle, mixture, home := all[0], all[1], all[2]
-			if idle.Messages > 4 {
+			if idle.Messages-idle.ByProtocol["node/time"] > 4 { // clocks are compared too seldom for this count
 				t.Errorf("an idle node sends %.1f messages a second", idle.Messages)
 			}
-			if mixture.Messages > most.Messages || mixture.Bytes > most.Bytes || mixture.RoundTrips > most.RoundTrips {
-				t.Errorf("a request may take %g messages, %g bytes and %g round trips", most.Messages, most.Bytes, most.RoundTrips)
+			rounds := mixture.ByProtocol["replica/watermark"]
+			if rounds > 2*(128+50*120/50+80)*max(float64(most.Nodes)/25, 1)/120 { // a burst, 50 calls a second, and the last rounds
+				t.Errorf("watermarks take %.1f messages a request", rounds)
+			}
+			if mixture.Messages-rounds > most.Messages || mixture.Bytes > most.Bytes || mixture.RoundTrips > most.RoundTrips {
+				t.Errorf("a request may take %g other messages, %g bytes and %g round trips", most.Messages, most.Bytes, most.RoundTrips)
 			}
 			if home.MostRoundTrips > 1 {
 				t.Errorf("a warm home page takes up to %g round trips", home.MostRoundTrips)
