@@ -209,7 +209,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	})
 	inbox := notify.New(notify.Config{
 		Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen,
-		HasFederated: rules.HasFederated, Now: n.deps.Now, Watermarks: n.store.Watermarks(),
+		HasFederated: rules.HasFederated, Now: n.deps.Now, Watermarks: n.store.Watermarks(), PartitionOf: (*liveRing)(n).PartitionOf,
 	})
 	listService := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.startMedia(metrics, rules)

@@ -75,6 +75,16 @@ func (w *Watermarks) Begin(stage Stage) *Span {
 	return w.Tracker.Begin(stage)
 }
 
+// IsNear reports whether the last round has waited for no distant zone. It is false if w is nil.
+func (w *Watermarks) IsNear() bool {
+	if w == nil {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return !w.lastRound.IsZero() && !w.far
+}
+
 // Now returns the time.
 func (w *Watermarks) Now() time.Time { return w.now() }
 

@@ -63,14 +63,16 @@ type Config struct {
 	// HasFederated reports whether other servers may have caused notifications. Nil means no.
 	HasFederated func(context.Context) bool
 	// Watermarks, which may be nil, are told of new ids, and bound the pages.
-	Watermarks *watermark.Watermarks
+	Watermarks  *watermark.Watermarks
+	PartitionOf func(store.Slot) store.Partition
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
 
 // Service implements notifications and channels. It is safe for concurrent use.
 type Service struct {
-	watermarks *watermark.Watermarks
+	watermarks  *watermark.Watermarks
+	partitionOf func(store.Slot) store.Partition
 
 	rows      store.Rows
 	posts     Posts
@@ -95,7 +97,7 @@ func New(cfg Config) *Service {
 	}
 	return &Service{
 		rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, now: cfg.Now,
-		hasFederated: cfg.HasFederated, watermarks: cfg.Watermarks,
+		hasFederated: cfg.HasFederated, watermarks: cfg.Watermarks, partitionOf: cfg.PartitionOf,
 	}
 }
 

@@ -28,6 +28,9 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 		return none, err
 	}
 	polled := paging.Polled{Watermarks: s.watermarks, Depth: watermark.Notifications}
+	if s.watermarks.IsNear() { // the session may have acted on a new one, such as by accepting its sender
+		polled.PartitionOf = s.partitionOf
+	}
 	polled.AwaitCursor(ctx, pageReq.Cursor)
 	all, err := s.inboxBelow(ctx, who, false, polled)
 	if err != nil {
