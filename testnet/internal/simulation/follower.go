@@ -110,7 +110,8 @@ func (w *world) judgeFollower() {
 		}
 	}
 	whole := newFollower(w)
-	if !w.follower.read(up[0], settleTime) || !whole.read(up[len(up)-1], settleTime) {
+	readBoth := func() bool { return w.follower.read(up[0], settleTime) && whole.read(up[len(up)-1], settleTime) }
+	if !readBoth() || w.follower.difference(whole) != "" && !readBoth() { // postponed fan-out may write between the two reads
 		w.trace.fail(ChangesDelivered, "a reader of changes never had everything")
 		return
 	}

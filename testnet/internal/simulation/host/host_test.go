@@ -151,7 +151,7 @@ var knownSchedules = map[string]simulation.Schedule{
 	// The home node crashes after a write, which its successor has yet to commit.
 	"trust-new-home": inEveryOrder(func(home, second, third int) []simulation.Action {
 		return []simulation.Action{
-			{Kind: "slow-disk", Node: second, N: 400}, {Kind: "app-post", Node: home, Peer: home},
+			{Kind: "slow-disk", Node: second, N: 400}, {Kind: "app-post", Node: home, Peer: 4}, // no such node, since a read would wait for the commit
 			{Kind: "crash", Node: home, After: 100 * time.Millisecond}, {Kind: "app-read", Node: third},
 		}
 	}),
