@@ -38,7 +38,8 @@ func benchFlags(f *flag.FlagSet, o *options) {
 	f.IntVar(&o.rounds, "rounds", 3, "number of rounds; the median is reported")
 	f.IntVar(&o.clients, "clients", 64, "number of clients, each with its own connection")
 	f.IntVar(&o.accounts, "accounts", bench.DefaultAccounts, "number of accounts in the community; loading the default takes minutes")
-	f.IntVar(&o.readers, "readers", 0, "accounts that send the requests (default: one in 25, but at least 400)")
+	f.IntVar(&o.history, "history", dataset.PostsPerAccount, "posts of earlier years for each account, on average, with as many likes; 0 gives a young community without replies")
+	f.IntVar(&o.readers, "readers", 0, "accounts that send the requests (default: one in 5, or in 25 without -history, but at least 400)")
 	f.Func("only", "measure only these `parts`, of "+strings.Join(bench.Parts(false), ",")+"; rates is posts,reads", func(list string) error {
 		o.only = strings.Split(strings.ReplaceAll(list, "rates", "posts,reads"), ",")
 		return nil
@@ -96,11 +97,14 @@ var errGoals = errors.New("not every goal was met")
 func runBench(ctx context.Context, o *options) (err error) {
 	cfg := bench.Config{
 		Shape: dataset.ShapeOf(o.accounts), Profiles: o.profiles, Clients: o.clients, Rounds: o.rounds, Duration: o.duration, Baseline: []string{"baseline"}, Gateway: []string{"gateway"},
-		Only: o.only, Peers: o.peers, Files: o.files, Large: o.large, Keys: o.keys,
+		Only: o.only, Peers: o.peers, Federation: o.federation, Files: o.files, Large: o.large, Keys: o.keys,
 		Say: func(what string) { fmt.Fprintln(o.stderr, what) },
 	}
 	if o.federation {
 		return benchNew(ctx, o, cfg)
+	}
+	if o.history > 0 {
+		cfg.Shape = dataset.OldShapeOf(o.accounts, o.history*o.accounts)
 	}
 	cfg.Shape.Readers = cmp.Or(o.readers, cfg.Shape.Readers)
 	if cfg.Words, err = openWords(o); err != nil {
@@ -141,8 +145,8 @@ func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(cfg.Dir)) }()
 	var common []string // variables
-	if o.federation {
-		if cfg.Network, err = bench.NewNetwork(cfg.Dir, o.servers); err != nil {
+	if servers := o.networkSize(); servers > 0 {
+		if cfg.Network, err = bench.NewNetwork(cfg.Dir, servers); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, cfg.Network.Close()) }()
@@ -171,6 +175,18 @@ func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 		}
 	}
 	return measure(ctx, o, cfg)
+}
+
+// networkSize returns the number of other servers that the benchmark needs.
+func (o *options) networkSize() int {
+	const duringVisits = 30
+	switch {
+	case o.federation:
+		return o.servers
+	case !o.files && (len(o.only) == 0 || slices.Contains(o.only, "visits")):
+		return duringVisits
+	}
+	return 0
 }
 
 // cutVariables splits the leading NAME=VALUE words off the name of a build.

@@ -75,22 +75,22 @@ type options struct {
 	seed    uint64
 	acts    int
 
-	duration time.Duration
-	rounds   int
-	clients  int
-	accounts int
-	sizes    []int
-	against  list
-	readers  int
-	words    string
-	profiles string
-	reuse    string
-	only     []string
-	peers    bool
-	files    bool
-	large    int
-	keys     int
-	output   string
+	duration         time.Duration
+	rounds           int
+	clients          int
+	accounts         int
+	sizes            []int
+	against          list
+	readers, history int
+	words            string
+	profiles         string
+	reuse            string
+	only             []string
+	peers            bool
+	files            bool
+	large            int
+	keys             int
+	output           string
 
 	federation bool
 	servers    int

@@ -1,5 +1,5 @@
-// Package bench measures clusters. Its main workload is the ordinary mixture: the requests that the
-// apps of a community send. It compares builds and cluster sizes with each other, and with
+// Package bench measures clusters. Its main workload is visits: the requests that an app sends when a member of
+// an old community opens it. It compares builds and cluster sizes with each other, and with
 // baselines in which the same clients use only the unavoidable components. Everything compared is
 // measured in alternation within one run, since the speed of a machine drifts and only ratios are
 // reproducible.
@@ -53,28 +53,29 @@ type Cluster struct {
 
 // Config configures a benchmark.
 type Config struct {
-	Clusters []Cluster           // at least one; the others are compared with the first
-	Shape    dataset.Shape       // of the community
-	Words    *dataset.Vocabulary // of its posts and queries
-	Clients  int
-	Rounds   int
-	Duration time.Duration // of each measurement in each round
-	Dir      string        // for temporary data of the storage baselines
-	Baseline []string      // arguments that make this program call Serve
-	Gateway  []string      // arguments that make it call peers.ServeGateway
-	Only     []string      // names from Parts; empty means all that can be measured
-	Peers    bool          // also measure etcd, PostgreSQL, Redis and GoToSocial, or nginx and versitygw
-	Files    bool          // measure files instead of posts
-	Network  *Network      // if set, measure federation with it instead
-	Large    int           // size of the large file in MiB
-	Keys     int           // in the bucket that is listed
-	Profiles string        // directory for CPU profiles; empty for none
-	Say      func(string)  // called with what is being measured
-	Show     func(Report)  // called with the new lines whenever results are known; may be nil
+	Clusters   []Cluster           // at least one; the others are compared with the first
+	Shape      dataset.Shape       // of the community
+	Words      *dataset.Vocabulary // of its posts and queries
+	Clients    int
+	Rounds     int
+	Duration   time.Duration // of each measurement in each round
+	Dir        string        // for temporary data of the storage baselines
+	Baseline   []string      // arguments that make this program call Serve
+	Gateway    []string      // arguments that make it call peers.ServeGateway
+	Only       []string      // names from Parts; empty means all that can be measured
+	Peers      bool          // also measure etcd, PostgreSQL, Redis and GoToSocial, or nginx and versitygw
+	Files      bool          // measure files instead of posts
+	Network    *Network      // the other servers; without it, visits have no inbox
+	Federation bool          // measure federation with Network instead
+	Large      int           // size of the large file in MiB
+	Keys       int           // in the bucket that is listed
+	Profiles   string        // directory for CPU profiles; empty for none
+	Say        func(string)  // called with what is being measured
+	Show       func(Report)  // called with the new lines whenever results are known; may be nil
 }
 
 // DefaultAccounts is the size of the community for which figures are stated.
-const DefaultAccounts = 50_000
+const DefaultAccounts = 10_000
 
 // Goals of the product, for a three-node cluster on one machine of two cores.
 const (
@@ -145,7 +146,7 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 		}
 		return b.report, nil
 	}
-	if b.Network != nil {
+	if b.Federation {
 		if err := b.federation(ctx); err != nil {
 			return b.report, fmt.Errorf("bench: federation: %w", err)
 		}
@@ -205,9 +206,11 @@ type part struct {
 
 func parts() []part {
 	return []part{
+		{name: "visits", run: (*bench).visits, compares: true, mixes: true},
 		{name: "mixture", run: (*bench).mixture, compares: true, mixes: true},
 		{name: "kinds", run: (*bench).kinds, compares: true, mixes: true},
 		{name: "mastodon", run: (*bench).mastodon, compares: true, mixes: true},
+		{name: "sizes", run: (*bench).sizes, compares: true},
 		{name: "posts", run: (*bench).durable, compares: true},
 		{name: "reads", run: (*bench).reads},
 		{name: "extremes", run: (*bench).extremes},

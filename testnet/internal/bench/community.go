@@ -25,7 +25,7 @@ const likesEach = 10
 func (b *bench) populate(ctx context.Context) error {
 	d, began := dataset.Community(b.Shape, b.Words), time.Now()
 	b.report.add(Line{What: "the community", Value: float64(len(d.Users)), Unit: "accounts",
-		Note: fmt.Sprintf("%d follows, %d posts; %d readers send the requests", len(d.Follows), len(d.Posts), b.Shape.Readers)})
+		Note: fmt.Sprintf("%d follows, %d posts, %d likes; %d readers send the requests", len(d.Follows), len(d.Posts), len(d.Likes), b.Shape.Readers)})
 	for _, t := range b.targets {
 		t.population = newPopulation(d, b.Shape.Readers, b.Words)
 		imported, err := b.importInto(ctx, t, d)
@@ -33,7 +33,7 @@ func (b *bench) populate(ctx context.Context) error {
 			b.Say(t.Name + ": log in the readers")
 			err = t.population.logIn(ctx, t.nodes, d)
 		}
-		if err == nil && imported {
+		if err == nil && (imported || t.population.verify(t.addrs()[0], ordinary()) != nil) { // an earlier run may have ended before this
 			err = b.fill(ctx, t, likedBy(kindNamed(ordinary(), "liking")), likesEach)
 		} else {
 			t.population.turns = uint64(began.Unix()) // likes that an earlier run has sent would do nothing

@@ -3,6 +3,7 @@ package bench
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -12,6 +13,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"grapevine/node/client"
+	"grapevine/node/ops/loadgen"
 )
 
 // conn is a keep-alive connection. It uses little CPU, since the benchmark shares its cores with
@@ -41,6 +43,16 @@ func (c *conn) call(request []byte) (reply, error) {
 		c.close()
 	}
 	return r, err
+}
+
+// insist repeats a request for as long as it is refused for now, and returns how often it was.
+func (c *conn) insist(ctx context.Context, request []byte) (refusals int, _ error) {
+	for ; ; refusals++ {
+		_, err := c.call(request)
+		if status := client.StatusOf(err); status != http.StatusTooManyRequests && status != http.StatusServiceUnavailable || loadgen.Pause(ctx, 250*time.Millisecond) != nil {
+			return refusals, err
+		}
+	}
 }
 
 func (c *conn) try(request []byte) (reply, error) {

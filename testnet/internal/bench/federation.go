@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"os/exec"
 	"slices"
@@ -36,9 +35,9 @@ const (
 // follows one on each server.
 type federated struct {
 	*target
-	token, actor string
-	followed     map[*mockServer]string // their ids on this server
-	follows      float64                // per second
+	name, token, actor string
+	followed           map[*mockServer]string // their ids on this server
+	follows            float64                // per second
 	// By round:
 	accepted, processed, inboxPerCore []float64 // activities per second
 	reach, deliveriesPerCore          []float64
@@ -84,18 +83,21 @@ func (b *bench) federation(ctx context.Context) (err error) {
 	return b.reportFederation(ctx, all, peer)
 }
 
-// federate turns federation on, and signs the member up.
-func (b *bench) federate(ctx context.Context, t *target) (*federated, error) {
+func (t *target) setFederation(ctx context.Context, mode social.FederationMode) error {
 	operator := client.New(t.Nodes[0].URL(), client.WithToken(t.Operator))
-	err := eventually(ctx, func() error { // not before all nodes are known to be able
-		_, err := operator.ChangeSettings(ctx, social.SettingsPatch{Federation: new(social.FederationOpen)})
+	return eventually(ctx, func() error { // not before all nodes are known to be able
+		_, err := operator.ChangeSettings(ctx, social.SettingsPatch{Federation: &mode})
 		return err
 	})
-	if err != nil {
+}
+
+// federate turns federation on, and signs the member up.
+func (b *bench) federate(ctx context.Context, t *target) (*federated, error) {
+	if err := t.setFederation(ctx, social.FederationOpen); err != nil {
 		return nil, err
 	}
-	member, err := client.New(t.Nodes[0].URL()).SignUp(ctx, client.SignUp{Username: "star", Password: "testnet-bench-password"})
-	return &federated{target: t, token: member.Session.Token}, err
+	member, err := client.New(t.Nodes[0].URL()).SignUp(ctx, client.SignUp{Username: unique("star"), Password: "testnet-bench-password"})
+	return &federated{target: t, name: member.User.Username, token: member.Session.Token}, err
 }
 
 // federateGoToSocial starts GoToSocial with the member. It returns nil if Peers is not set, or the program is missing.
@@ -117,7 +119,7 @@ func (b *bench) federateGoToSocial(ctx context.Context) (_ *federated, err error
 	if err != nil {
 		return nil, err
 	}
-	f := &federated{target: &target{Cluster: Cluster{Name: "GoToSocial", Nodes: []Node{{Addr: b.gts.Addr, PID: b.gts.PID()}}}, foreign: true}}
+	f := &federated{name: "star", target: &target{Cluster: Cluster{Name: "GoToSocial", Nodes: []Node{{Addr: b.gts.Addr, PID: b.gts.PID()}}}, foreign: true}}
 	f.token, err = b.gts.LogIn(ctx, "star")
 	return f, err
 }
@@ -151,7 +153,7 @@ func (b *bench) befriend(ctx context.Context, f *federated) error {
 	var finger struct{ Links []struct{ Rel, Href string } }
 	for _, n := range f.Nodes {
 		if err := eventually(ctx, func() error {
-			return f.ask(n.Addr, "GET", "/.well-known/webfinger?resource=acct:star@"+ownDomain, nil, &finger)
+			return f.ask(n.Addr, "GET", "/.well-known/webfinger?resource=acct:"+f.name+"@"+ownDomain, nil, &finger)
 		}); err != nil {
 			return err
 		}
@@ -208,7 +210,7 @@ func (b *bench) befriend(ctx context.Context, f *federated) error {
 
 func (f *federated) signed(from *fediverse.Account, kind string, object any) []byte {
 	activity := from.Activity(kind, object)
-	if activity["to"] = f.actor; kind == "Create" {
+	if activity["to"] = f.actor; kind == "Create" || kind == "Announce" {
 		activity["to"], activity["cc"] = activitypub.Public, from.Followers
 	}
 	return signed(from, f.actor+"/inbox", activity)
@@ -222,11 +224,8 @@ func (b *bench) deliver(ctx context.Context, f *federated, requests [][]byte) er
 	group, ctx := errgroup.WithContext(ctx)
 	for _, c := range clients {
 		group.Go(func() error {
-			for i := next.Add(1); i <= int64(len(requests)); {
-				_, err := c.call(requests[i-1])
-				if status := client.StatusOf(err); err == nil {
-					i = next.Add(1)
-				} else if status != http.StatusTooManyRequests && status != http.StatusServiceUnavailable || loadgen.Pause(ctx, 250*time.Millisecond) != nil {
+			for i := next.Add(1); i <= int64(len(requests)); i = next.Add(1) {
+				if _, err := c.insist(ctx, requests[i-1]); err != nil {
 					return fmt.Errorf("the inbox: %w", err)
 				}
 			}

@@ -187,26 +187,52 @@ func (t *target) quiet(ctx context.Context, lasting, timeout time.Duration) (mom
 // backlogs are the metrics that count changes which a node has not processed yet.
 var backlogs = []string{"grapevine_fanout_pending_changes", "grapevine_search_lag_changes"}
 
+// addMessages adds the messages that the nodes have sent to each other to a tally by protocol, a number of times.
+func (t *target) addMessages(ctx context.Context, tally map[string]float64, times float64) error {
+	for _, n := range t.Nodes {
+		err := eachSeries(ctx, n.URL(), func(series string, value float64) {
+			if protocol, ok := strings.CutPrefix(series, `grapevine_p2p_sent_messages_total{protocol="`); ok {
+				tally[strings.TrimSuffix(protocol, `"}`)] += times * value
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // sumOf returns the sum of some metrics of a node.
 func sumOf(ctx context.Context, url string, metrics []string) (sum float64, err error) {
+	found := 0
+	err = eachSeries(ctx, url, func(series string, value float64) {
+		if slices.Contains(metrics, series) {
+			sum, found = sum+value, found+1
+		}
+	})
+	if err == nil && found < len(metrics) {
+		err = fmt.Errorf("not all of %s", metrics)
+	}
+	return sum, err
+}
+
+func eachSeries(ctx context.Context, url string, visit func(series string, value float64)) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/metrics", nil)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	request.Header.Set("Accept-Encoding", "identity") // the node's cost of this request is counted with the posts
 	reply, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer reply.Body.Close()
-	lines, found := bufio.NewScanner(io.LimitReader(reply.Body, 8<<20)), 0
+	lines := bufio.NewScanner(io.LimitReader(reply.Body, 8<<20))
 	for lines.Scan() {
-		if name, value, _ := strings.Cut(lines.Text(), " "); slices.Contains(metrics, name) {
-			n, err := strconv.ParseFloat(value, 64)
-			if sum, found = sum+n, found+1; err != nil || found == len(metrics) {
-				return sum, err
-			}
+		series, value, _ := strings.Cut(lines.Text(), " ")
+		if n, err := strconv.ParseFloat(value, 64); err == nil {
+			visit(series, n)
 		}
 	}
-	return 0, fmt.Errorf("%s: not all of %s (%w)", reply.Status, metrics, lines.Err())
+	return lines.Err()
 }

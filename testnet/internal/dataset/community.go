@@ -13,6 +13,7 @@ type Shape struct {
 	Accounts int // at least 2
 	Readers  int // the first accounts, which are active; 2 to Accounts
 	Follows  int // of each reader; fewer than Accounts
+	History  int // posts of earlier years, with as many likes
 }
 
 // The proportions of a generated community. With one reader in 25 accounts, an account has 15
@@ -41,7 +42,7 @@ func ShapeOf(accounts int) Shape {
 // Community generates a dataset that depends on the arguments alone. All readers have equally many
 // follows and posts. Those of the other accounts are heavy-tailed, and so is everybody's number of
 // followers. On average a reader has about as many followers as follows, so that delivering its
-// post is the same work in a community of any size. Posts are spread over three weeks, oldest first.
+// post is the same work in a community of any size. Posts are spread over three weeks, oldest first, after the History.
 func Community(s Shape, words *Vocabulary) *Dataset {
 	d := &Dataset{Kind: "mix" + strconv.Itoa(s.Accounts), Age: accountAge}
 	for i := range s.Accounts {
@@ -80,6 +81,9 @@ func Community(s Shape, words *Vocabulary) *Dataset {
 		authors = append(authors, author())
 	}
 	random.Shuffle(len(authors), func(i, j int) { authors[i], authors[j] = authors[j], authors[i] })
+	if s.History > 0 {
+		d.addHistory(s.History, words, random)
+	}
 	for i, author := range authors {
 		friend := ""
 		if all := followed[author]; len(all) > 0 {
@@ -87,6 +91,9 @@ func Community(s Shape, words *Vocabulary) *Dataset {
 		}
 		age := postingPeriod / time.Duration(len(authors)) * time.Duration(len(authors)-i)
 		d.Posts = append(d.Posts, Post{Author: author, Text: words.Text(random, friend), ReplyTo: NoReply, Age: age})
+	}
+	if s.History > 0 {
+		d.addReactions(s.History, random)
 	}
 	return d
 }

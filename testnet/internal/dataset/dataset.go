@@ -38,6 +38,9 @@ type Post struct {
 	Age     time.Duration `json:",omitempty"` // at the time of a bulk import
 }
 
+// Like says that a user likes a post, both by their index.
+type Like struct{ User, Post int }
+
 // Dataset is a set of users, follows and posts to load. Follows are loaded before Posts.
 type Dataset struct {
 	Kind    string        // names the format, and the journal of the load
@@ -47,6 +50,7 @@ type Dataset struct {
 	Users   []User
 	Follows []Follow
 	Posts   []Post
+	Likes   []Like // only a bulk import loads them
 }
 
 // Fingerprint returns a hash of the content.

@@ -34,7 +34,11 @@ type part struct {
 func InBulk(ctx context.Context, cfg Config, operator string) ([]Phase, error) {
 	var phases []Phase
 	now := time.Now()
-	for _, p := range []part{cfg.userLines(now), cfg.followLines(), cfg.postLines(now)} {
+	parts := []part{cfg.userLines(now), cfg.followLines(), cfg.postLines(now)}
+	if len(cfg.Data.Likes) > 0 {
+		parts = append(parts, cfg.likeLines())
+	}
+	for _, p := range parts {
 		phase, err := cfg.inBulk(ctx, operator, p)
 		phases = append(phases, phase)
 		if err != nil {
@@ -72,6 +76,13 @@ func (c Config) followLines() part {
 	return part{"follows", len(c.Data.Follows), func(i int) any {
 		f := c.Data.Follows[i]
 		return social.BulkFollow{Type: "follow", User: strconv.Itoa(f.From), Other: strconv.Itoa(f.To)}
+	}, func(_ int, l social.BulkLine) error { return refused(l) }}
+}
+
+func (c Config) likeLines() part {
+	return part{"likes", len(c.Data.Likes), func(i int) any {
+		l := c.Data.Likes[i]
+		return social.BulkLike{Type: "like", User: strconv.Itoa(l.User), Post: strconv.Itoa(l.Post)}
 	}, func(_ int, l social.BulkLine) error { return refused(l) }}
 }
 
@@ -118,7 +129,7 @@ func (c Config) inBulk(ctx context.Context, operator string, p part) (Phase, err
 		return err
 	})
 	return Phase{
-		What: p.what, Done: done.Users + done.Follows + done.Posts, Before: done.Unchanged, Refused: done.Refused, Took: time.Since(start),
+		What: p.what, Done: done.Users + done.Follows + done.Posts + done.Likes, Before: done.Unchanged, Refused: done.Refused, Took: time.Since(start),
 	}, errors.Join(err, wrong)
 }
 
