@@ -40,7 +40,7 @@ func (db *DB) apply(group []*store.Batch) error {
 	}
 	db.compactor.throttle(size)
 	if db.journal == nil || !db.journal.fits(size) {
-		if err := db.rotate(); err != nil {
+		if err := db.rotate(size); err != nil {
 			return db.fail(err)
 		}
 	}
@@ -65,15 +65,19 @@ func (db *DB) fail(cause error) error {
 }
 
 // rotate starts the next buffer and moves the full one to Badger in the background. It first waits
-// for the previous move, so writers cannot outpace Badger.
-func (db *DB) rotate() error {
+// for the previous move, so writers cannot outpace Badger. next is the size of the next group.
+func (db *DB) rotate(next int) error {
 	db.moving.Wait()
 	if err := db.Err(); err != nil {
 		return err
 	}
 	full, now := db.journal, db.views.latest()
 	if full == nil {
-		return db.begin(newBuffer(now.version+1, make([]byte, idleBytes)), 0)
+		size := idleBytes
+		if next > maxGroup {
+			size = bufferBytes
+		}
+		return db.begin(newBuffer(now.version+1, make([]byte, size)), 0)
 	}
 	db.moving.Go(func() {
 		db.compactor.awaitRoom()

@@ -28,8 +28,8 @@ const (
 	DefaultMinFreeBytes = 256 << 20
 )
 
-// maxBatch is the maximum size of a batch, and of a group of batches, in bytes.
-const maxBatch = 768 << 10
+// The maximum sizes of a batch, and of a group of several, in bytes.
+const maxBatch, maxGroup = maxWaiting, 768 << 10
 
 // Config describes where and how a DB stores its data.
 type Config struct {
@@ -168,7 +168,7 @@ func (db *DB) Err() error {
 	return nil
 }
 
-// MaxBatch implements store.Engine: 768 KiB.
+// MaxBatch implements store.Engine: 8 MiB.
 func (db *DB) MaxBatch() int { return maxBatch }
 
 // Stats implements store.Engine. DiskBytes is the space that the directory occupies in

@@ -134,7 +134,7 @@ func (c *committer) run() {
 	}
 }
 
-// take waits for requests and removes them from the head of the queue, up to maxBatch
+// take waits for requests and removes them from the head of the queue, up to maxGroup
 // bytes in total. It returns none once the committer is closed and the queue is empty.
 func (c *committer) take() []*request {
 	c.mu.Lock()
@@ -146,7 +146,7 @@ func (c *committer) take() []*request {
 	n, size := 0, 0
 	for n < len(c.waiting) {
 		size += c.waiting[n].batch.Size()
-		if n > 0 && size > maxBatch {
+		if n > 0 && size > maxGroup {
 			break
 		}
 		n++

@@ -73,7 +73,7 @@ func TestAGroupIsBoundedAndABatchNeverSplit(t *testing.T) {
 		o := outcomes{errs: make(chan error, 10)}
 		o.commit(t.Context(), c, batchOf(100))
 		<-g.entered
-		const size = maxBatch/2 + 1 // one to a group
+		const size = maxGroup/2 + 1 // one to a group
 		for range 3 {
 			o.commit(t.Context(), c, batchOf(size))
 		}
@@ -149,23 +149,23 @@ func TestWaitingBatchesAreBoundedInBytes(t *testing.T) {
 		g := newGate()
 		c := startCommitter(g.apply)
 		o := outcomes{errs: make(chan error, 20)}
-		for range maxWaiting / maxBatch {
-			o.commit(t.Context(), c, batchOf(maxBatch))
+		for range maxWaiting / maxGroup {
+			o.commit(t.Context(), c, batchOf(maxGroup))
 		}
 		synctest.Wait()
 		ctx, cancel := context.WithCancel(t.Context())
 		more := outcomes{errs: make(chan error, 1)}
-		more.commit(ctx, c, batchOf(maxBatch))
+		more.commit(ctx, c, batchOf(maxGroup))
 		<-g.entered
 		synctest.Wait()
-		if n := len(c.waiting); n != maxWaiting/maxBatch-1 {
-			t.Errorf("%d batches wait, want %d: one is under way", n, maxWaiting/maxBatch-1)
+		if n := len(c.waiting); n != maxWaiting/maxGroup-1 {
+			t.Errorf("%d batches wait, want %d: one is under way", n, maxWaiting/maxGroup-1)
 		}
 		cancel()
 		if err := <-more.errs; !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v, want context.Canceled", err)
 		}
-		for range maxWaiting/maxBatch - 1 {
+		for range maxWaiting/maxGroup - 1 {
 			g.leave <- nil
 			<-g.entered
 		}

@@ -95,6 +95,7 @@ func tablesInRange(level, others []*table.Table) []*table.Table {
 // write writes and returns the new tables. They are durable and contain everything visible to views
 // at version oldest or later. If it fails, nothing has changed.
 func (c *compaction) write(oldest uint64, stop <-chan struct{}) (tables []*table.Table, err error) {
+	workaround.SetReadAhead(slices.Concat(c.Upper, c.Lower), true)
 	sources := []y.Iterator{table.NewConcatIterator(c.Lower, table.NOCACHE)}
 	for _, t := range c.Upper {
 		sources = append(sources, t.NewIterator(table.NOCACHE))

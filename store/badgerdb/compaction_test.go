@@ -353,7 +353,7 @@ func TestWritersSlowDownBeforeLevel0IsFull(t *testing.T) {
 				t.Errorf("with %d tables in level 0, 1 MiB takes %v, want %v", tables, took, want[tables])
 			}
 			if tables < maxLevel0 {
-				must(t, db.rotate())
+				must(t, db.rotate(0))
 				db.moving.Wait()
 			}
 		}

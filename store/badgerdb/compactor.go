@@ -33,7 +33,7 @@ type compactor struct {
 }
 
 func newCompactor(db *DB) *compactor {
-	c := &compactor{db: db, added: make(chan struct{}, 1), limiter: rate.NewLimiter(rate.Inf, maxBatch)}
+	c := &compactor{db: db, added: make(chan struct{}, 1), limiter: rate.NewLimiter(rate.Inf, maxGroup)}
 	c.drained.L = &c.mu
 	return c
 }
@@ -86,8 +86,10 @@ func (c *compactor) adjust() {
 
 // throttle delays a group of commits, by less than a second, while compaction is behind.
 func (c *compactor) throttle(bytes int) {
-	now := time.Now()
-	time.Sleep(c.limiter.ReserveN(now, bytes).DelayFrom(now))
+	for ; bytes > 0; bytes -= maxGroup {
+		now := time.Now()
+		time.Sleep(c.limiter.ReserveN(now, min(bytes, maxGroup)).DelayFrom(now))
+	}
 }
 
 // awaitRoom waits until level 0 has room for another table.

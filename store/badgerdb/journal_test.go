@@ -55,7 +55,7 @@ func keysOf(t *testing.T, db *DB) (keys string) {
 func rotateSlowly(t *testing.T, db *DB) (finish func()) {
 	t.Helper()
 	db.compactor.mu.Lock()
-	must(t, db.rotate())
+	must(t, db.rotate(0))
 	return func() {
 		db.compactor.mu.Unlock()
 		db.moving.Wait()
@@ -148,7 +148,7 @@ func TestDataLargerThanManyBuffersIsKept(t *testing.T) {
 	db, want := opened(t, t.TempDir()), "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	for _, key := range []byte(want) {
 		var b store.Batch
-		b.Put([]byte{key}, make([]byte, maxBatch-100))
+		b.Put([]byte{key}, make([]byte, maxGroup-100))
 		must(t, db.Commit(t.Context(), &b))
 	}
 	must(t, db.Close())

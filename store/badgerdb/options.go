@@ -37,6 +37,9 @@ func openBadger(cfg Config) (*badger.DB, error) {
 	if err != nil { // the files passed the preflight check, so this is not damage
 		return nil, fmt.Errorf("badgerdb: open %s: %w", cfg.Dir, err)
 	}
+	for level := range db.Opts().MaxLevels {
+		workaround.SetReadAhead(workaround.Tables(db, level), false)
+	}
 	return db, nil
 }
 

@@ -20,7 +20,7 @@ func TestFileDescriptorShortageOnlyDelaysWrites(t *testing.T) {
 	must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
 	must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}))
 	turned := make(chan error, 1)
-	go func() { turned <- db.rotate() }()
+	go func() { turned <- db.rotate(0) }()
 	for range 2 { // the journal, and the table
 		select {
 		case line := <-log:

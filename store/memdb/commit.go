@@ -9,9 +9,8 @@ import (
 	"grapevine/store"
 )
 
-// maxBatch is the maximum size of a batch, and of a group of batches, in bytes. It equals the limit
-// in store/badgerdb, so that code that works with one engine works with the other.
-const maxBatch = 768 << 10
+// The maximum sizes of a batch, and of a group of several, in bytes. They equal those of store/badgerdb.
+const maxBatch, maxGroup = 8 << 20, 768 << 10
 
 // request is a writer's queued batch.
 type request struct {
@@ -105,13 +104,13 @@ func (db *DB) next() {
 	}
 }
 
-// gather removes requests from the head of the queue, up to maxBatch bytes in total. The
+// gather removes requests from the head of the queue, up to maxGroup bytes in total. The
 // caller holds db.mu.
 func (db *DB) gather() *group {
 	n, size := 0, 0
 	for n < len(db.waiting) {
 		size += db.waiting[n].batch.Size()
-		if n > 0 && size > maxBatch {
+		if n > 0 && size > maxGroup {
 			break
 		}
 		n++

@@ -104,13 +104,13 @@ func TestCommitsThatWaitForTheDiskShareTheNextSync(t *testing.T) {
 	})
 }
 
-func TestCommitGroupIsLimitedToMaxBatch(t *testing.T) {
+func TestCommitGroupIsLimited(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		db := memdb.NewDisk(memdb.Options{SyncTime: ms})
 		var writers sync.WaitGroup
 		for i := range 7 {
 			writers.Go(func() {
-				if err := commit(db, fmt.Sprint(i), string(make([]byte, db.MaxBatch()/3))); err != nil {
+				if err := commit(db, fmt.Sprint(i), string(make([]byte, 768<<10/3))); err != nil {
 					t.Error(err)
 				}
 			})

@@ -89,7 +89,7 @@ func (s *state) apply(op store.BatchOp) {
 	}
 }
 
-// MaxBatch implements store.Engine: 768 KiB.
+// MaxBatch implements store.Engine: 8 MiB.
 func (db *DB) MaxBatch() int { return maxBatch }
 
 // Stats implements store.Engine. The disk is full only after Fill. A closed engine

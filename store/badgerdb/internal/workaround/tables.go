@@ -65,7 +65,16 @@ func CreateTable(db *badger.DB, fill func(*table.Builder)) (*table.Table, error)
 	if err != nil {
 		return nil, errors.Join(err, f.Close(), os.Remove(name))
 	}
+	_ = z.Madvise(mapped.Data, false) // as in SetReadAhead
 	return table.OpenTable(mapped, opts)
+}
+
+// SetReadAhead says whether the kernel reads the neighbours of a missing page too. Badger leaves that on, so with little
+// memory each lookup would read hundreds of kilobytes, and evict as much.
+func SetReadAhead(tables []*table.Table, on bool) {
+	for _, t := range tables {
+		_ = z.Madvise(t.Data, on) // it is only advice
+	}
 }
 
 // Change is a change to the LSM tree: new tables in level To replace Upper and Lower.
