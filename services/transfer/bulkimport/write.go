@@ -18,7 +18,7 @@ const (
 	// maxWriting is the maximum number of rows that all imports through a node write at once. Concurrent writes
 	// share a commit on each owner, so a low limit would make them wait for one commit after another, and a high
 	// one would make the commits long, which also delays other clients.
-	maxWriting = 2400
+	maxWriting = 800
 	writeRows  = 400
 	writeBytes = store.MaxWrite / 4 // estimated
 	rowBytes   = 128                // overhead of a row beyond its key and value
@@ -27,8 +27,9 @@ const (
 	retryTimeout, busyTimeout = 30 * time.Second, 10 * time.Minute
 
 	// A write waits while fan-out has more than maxBacklog writes to process, since those of members would queue
-	// behind them. It waits at most for maxPause, so that members alone cannot stop an import.
-	maxBacklog, maxPause = 100, 5 * time.Second
+	// behind them. That includes what other nodes have processed in the last second, and not announced yet.
+	// It waits at most for maxPause, so that members alone cannot stop an import.
+	maxBacklog, maxPause = 800, 5 * time.Second
 )
 
 // action is the mutations of one line, all in one slot.
