@@ -122,7 +122,7 @@ func internalImportViolation(s source, target string) string {
 	case s.test:
 		return fmt.Sprintf("a test within a package imports its own layer (%d) and lower ones, not %d: "+
 			"what needs more tests from without, in a package of its own", from, to)
-	case isService(s.pkg) && !isService(target) && !strings.HasPrefix(target, "crdt") && !slices.Contains([]string{"store", "store/fault", "store/memo", "store/transact", "store/watermark"}, target):
+	case isService(s.pkg) && !isService(target) && !strings.HasPrefix(target, "crdt") && !slices.Contains([]string{"store", "store/fault", "store/index", "store/memo", "store/transact", "store/watermark"}, target):
 		return "services know the ports of the store and nothing of what carries them out, so that they run over any"
 	case to < from || sameFamily(s.pkg, target):
 		return ""

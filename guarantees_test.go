@@ -22,7 +22,7 @@ var checks = map[string]string{
 	"Mastodon apps read their own writes":                         "session-monotonic",
 	"Concurrent requests take effect one after another":           "reads-validated TestConcurrentRequestsLoseNoChangeAndPassNoLimit",
 	"Other readers":                                               "caches-current",
-	"Large counts are refreshed by age":                           "TestOnlyLargeCountsMayBeStale",
+	"Counts are as current as rows":                               "indexes-match-rows",
 	"Deletions get around failed links":                           "deletions-spread",
 	"A node that was paused":                                      "TestAnOwnerThatWasPausedCatchesUpBeforeItServes",
 	"Derived data":                                                "consequences-follow",

@@ -31,7 +31,7 @@ func cacheSizesOf(cfg config.Config) cacheSizes {
 }
 
 // formerCaches have series that stay at zero, for dashboards that were written for earlier releases.
-var formerCaches = []string{"author_pages", "encoded_pages", "home_pages", "merged_authors", "post_marks"}
+var formerCaches = []string{"member_counts", "quote_counts", "author_pages", "encoded_pages", "home_pages", "merged_authors", "post_marks"}
 
 // openCache creates the cache that the services share.
 func (n *Node) openCache(metrics prometheus.Registerer) (err error) {

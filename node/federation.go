@@ -8,6 +8,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/outbound"
+	"grapevine/p2p"
 	"grapevine/services/accounts/graph"
 	"grapevine/services/accounts/users"
 	"grapevine/services/content/emoji"
@@ -31,7 +32,7 @@ func (n *Node) makeFederation(
 	}
 	n.federation = federation.New(federation.Config{
 		Rows: n.store, Users: accounts, Graph: relations, Rules: n.policy, Foreign: n.foreign, Posts: postService, Emoji: func() *emoji.Set { return n.emoji.Current() },
-		Client: client, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady, DoubtsTime: n.clock.IsDoubted,
+		Client: client, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady, AtLeader: n.attemptAtLeader, DoubtsTime: n.clock.IsDoubted,
 		Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
 		Media:      func() federation.Media { return n.media },
 		Moderation: moderators, MaxInbox: n.cfg.MaxInFlight / 2,
@@ -40,6 +41,26 @@ func (n *Node) makeFederation(
 		},
 	})
 	return client
+}
+
+// protoActivity carries the job of an activity from the inbox to its account's leader.
+const protoActivity = "federation/attempt"
+
+// takeActivities must follow the start of all services that an activity can need.
+func (n *Node) takeActivities() {
+	n.deps.Transport.Handle(protoActivity, func(ctx context.Context, _ p2p.NodeID, job []byte) ([]byte, error) {
+		return nil, n.federation.Attempt(ctx, job)
+	})
+}
+
+func (n *Node) attemptAtLeader(ctx context.Context, slot store.Slot, job []byte) error {
+	place := n.store.Ring()
+	owners := place.Owners(place.PartitionOf(slot))
+	if len(owners) == 0 {
+		return store.ErrUnavailable
+	}
+	_, err := n.deps.Transport.Call(ctx, owners[0], protoActivity, job)
+	return err
 }
 
 // checkBlocklists starts the scheduled checks of the block lists that the community subscribes to.

@@ -123,6 +123,7 @@ type Node struct {
 
 	invalidators callbacks[[]store.Key]
 	listeners    callbacks[store.Event]
+	hasStore     atomic.Bool
 	stopping     atomic.Bool
 	draining     atomic.Bool // not ready, but still serving
 	crowded      atomic.Bool // the API has too many connections
@@ -256,6 +257,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	searchService, indexer := n.startSearch(metrics, postService, accounts, relations)
 	trending, counter := n.startTrends(metrics, postService)
 	n.startRestoring(accounts, relations)
+	n.takeActivities()
 	n.startOperator(metrics, accounts, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
 	conversationService := conversations.New(n.store, postService, accounts, n.store.Watermarks())
 	insightService, census := n.startInsights()
@@ -358,12 +360,14 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Indexed: schema.Indexed, Cached: cached, Defaults: schema.Defaults, Stamp: schema.Stamp, Admit: n.version.Admit, Coordinated: n.coordinated,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
+		Indexes: schema.Indexes(), AllHaveIndexes: func() bool { return n.version.Enables(schema.StoredIndexes) },
 		Stages: fanout.Stages(), Rules: rules.Version,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})
 	if err != nil {
 		return err
 	}
+	n.hasStore.Store(true)
 	n.parts.add("the replicated store", n.store.Close)
 	n.unconfined.Handle(protoBootstrapPeers, n.answerBootstrapPeers)
 	if n.mayBootstrap() && n.store.RingView() == nil {

@@ -41,13 +41,16 @@ func Version() string {
 func (n *Node) trackVersion(metrics prometheus.Registerer) {
 	n.upgrade = upgrade.New(upgrade.Config{
 		Transport: n.deps.Transport, Members: n.deps.Members, View: func() *ring.View { return n.store.RingView() },
-		Version: cmp.Or(n.deps.Version, schema.Version), Save: n.deps.SaveVersion, Hold: n.cfg.HoldUpgrade, Log: n.log,
+		Version: cmp.Or(n.deps.Version, schema.Version), Save: n.deps.SaveVersion, Hold: n.cfg.HoldUpgrade, IsIndexing: n.isIndexing, Log: n.log,
 	})
 	n.version = n.upgrade.Version
 	metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "grapevine_cluster_version", Help: "The cluster version, which rises when an upgrade is finalized.",
 	}, func() float64 { return float64(n.version()) }))
 }
+
+// isIndexing may be called by a peer before the store is open.
+func (n *Node) isIndexing() bool { return !n.hasStore.Load() || !n.store.HasIndexes() }
 
 // sweep runs a task on the rows of earlier releases.
 func (n *Node) sweep(task sweep.Task) {

@@ -27,6 +27,10 @@ type Partition uint16
 // services/platform/schema.
 type Family uint8
 
+// IsIndex reports whether a family has one of the numbers that are reserved for package index. Its rows
+// are read like any others, but cannot be written or counted.
+func (f Family) IsIndex() bool { return 153 <= f && f <= 164 }
+
 // MaxSort bounds the bytes of a key's Sort.
 const MaxSort = 1152
 
@@ -84,6 +88,13 @@ type IndexRange struct {
 type Coverage struct {
 	Asked    int `json:"asked"`
 	Answered int `json:"answered"`
+}
+
+// Lower sets c to the coverage of a further query, if that is the first or the lowest.
+func (c *Coverage) Lower(to Coverage) {
+	if c.Asked == 0 || to.Answered < c.Answered {
+		*c = to
+	}
 }
 
 // Op is the operation of a Mutation.
@@ -178,6 +189,9 @@ type Rows interface {
 	// ScanIndex returns existing rows of an indexed family over all slots in the order of Sort. It
 	// queries each partition once.
 	ScanIndex(ctx context.Context, r IndexRange) ([]Entry, Coverage, error)
+	// UsesIndexes reports whether reads of an index are answered from the owners' stored rows. Until then they
+	// are computed from its sources (see index.Set.Compute), and ScanIndex must not be used for it.
+	UsesIndexes() bool
 	// Write applies a write and waits for the required copies.
 	Write(ctx context.Context, w Write) (Receipt, error)
 	// WriteMany applies independent writes in any order. It is for background work, which has no

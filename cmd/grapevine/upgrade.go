@@ -87,6 +87,9 @@ func printUpgrade(c *console, u client.Upgrade) error {
 	default:
 		fmt.Fprintf(c.out, "The upgrade from cluster version %d to %d is not finalized, so any node can go back to the previous release.\n", u.Version, u.Target)
 	}
+	if len(u.Indexing) > 0 {
+		fmt.Fprintf(c.out, "Still building indexes: %s\n", c.namesOf(u.Indexing))
+	}
 	if len(u.WaitingFor) > 0 {
 		fmt.Fprintf(c.out, "Not upgraded, or not answering: %s\n", c.namesOf(u.WaitingFor))
 	}

@@ -30,8 +30,7 @@ func (a *api) conversationRoutes() {
 		OperationID: "list-conversations", Method: http.MethodGet, Path: "/v1/conversations", Tags: tags,
 		Summary: "List your conversations, most recently active first",
 		Description: "A conversation is all direct posts among the same participants. To continue one, reply to its last post with a direct post that lists " +
-			"the participants in `to`. Without `to`, everyone mentioned in the text can read it too. Only your newest 10,000 direct posts are " +
-			"considered.",
+			"the participants in `to`. Without `to`, everyone mentioned in the text can read it too. A page reads at most 10,000 direct posts.",
 	}), func(ctx context.Context, in *Paging) (*rawReply, error) {
 		p, err := a.Conversations.List(ctx, viewer(ctx), in.pageRequest())
 		if err != nil {

@@ -21,13 +21,14 @@ const (
 
 // state is the request and the reply of the protocol.
 type state struct {
-	Version int  `json:"version"`
-	Target  int  `json:"target"` // the highest version that the node's build supports
-	Holds   bool `json:"holds,omitempty"`
+	Version    int  `json:"version"`
+	Target     int  `json:"target"` // the highest version that the node's build supports
+	Holds      bool `json:"holds,omitempty"`
+	IsIndexing bool `json:"indexing,omitempty"`
 }
 
 func (t *Tracker) encodeState() ([]byte, error) {
-	return json.Marshal(state{Version: t.Version(), Target: schema.Version, Holds: t.cfg.Hold})
+	return json.Marshal(state{Version: t.Version(), Target: schema.Version, Holds: t.cfg.Hold, IsIndexing: t.cfg.IsIndexing != nil && t.cfg.IsIndexing()})
 }
 
 func (t *Tracker) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
@@ -54,9 +55,9 @@ func (t *Tracker) ask(ctx context.Context, id p2p.NodeID) (theirs state) {
 
 // answers is the result of a poll.
 type answers struct {
-	version int      // the highest
-	missing []string // the nodes that are not known to support schema.Version
-	holding []string
+	version           int      // the highest
+	missing           []string // the nodes that are not known to support schema.Version
+	holding, indexing []string
 }
 
 // poll asks every node that runs or stores data, this one included. A storage node that is down counts as missing,
@@ -86,6 +87,9 @@ func (t *Tracker) poll(ctx context.Context) (a answers) {
 	for i, s := range states {
 		if a.version = max(a.version, s.Version); s.Target < schema.Version {
 			a.missing = append(a.missing, string(nodes[i]))
+		}
+		if s.IsIndexing {
+			a.indexing = append(a.indexing, string(nodes[i]))
 		}
 		if s.Holds {
 			a.holding = append(a.holding, string(nodes[i]))

@@ -22,7 +22,7 @@ import (
 // pollEvery is the longest time between two polls of a node that is not finalized.
 const pollEvery = 2 * time.Second
 
-// Config configures a Tracker. All fields but Hold and Save are required.
+// Config configures a Tracker. All fields but Hold, IsIndexing and Save are required.
 type Config struct {
 	Transport p2p.Transport
 	Members   p2p.Members
@@ -34,7 +34,9 @@ type Config struct {
 	Save func(version int) error
 	// Hold keeps all nodes from finalizing by themselves.
 	Hold bool
-	Log  *slog.Logger
+	// IsIndexing reports whether the node is still building the indexes that the new version reads.
+	IsIndexing func() bool
+	Log        *slog.Logger
 }
 
 // Tracker is a node's knowledge of the cluster version. It is safe for concurrent use.
@@ -105,7 +107,7 @@ func (t *Tracker) Run(ctx context.Context) {
 func (t *Tracker) advance(ctx context.Context, despiteHolds bool) (a answers, _ error) {
 	defer t.last.Store(&a)
 	a = t.poll(ctx)
-	if err := t.raise(a.version); err != nil || t.isFinalized() || len(a.missing) > 0 || len(a.holding) > 0 && !despiteHolds {
+	if err := t.raise(a.version); err != nil || t.isFinalized() || len(a.missing)+len(a.indexing) > 0 || len(a.holding) > 0 && !despiteHolds {
 		return a, err
 	}
 	if err := t.raise(schema.Version); err != nil {
@@ -121,7 +123,11 @@ func (t *Tracker) Finalize(ctx context.Context) (apitypes.Upgrade, error) {
 		return apitypes.Upgrade{}, store.ErrUnavailable
 	}
 	a, err := t.advance(ctx, true)
-	if err == nil && !t.isFinalized() {
+	switch {
+	case err != nil || t.isFinalized():
+	case len(a.missing) == 0:
+		err = social.Errorf(social.Conflict, "the upgrade cannot be finalized while nodes are building indexes: %s; try again when they have finished", strings.Join(t.names(a.indexing), ", "))
+	default:
 		err = social.Errorf(social.Conflict, "the upgrade cannot be finalized while nodes run the previous release or do not answer: %s; upgrade and start them, or forget those that will never return",
 			strings.Join(t.names(a.missing), ", "))
 	}
@@ -150,7 +156,7 @@ func (t *Tracker) Status() apitypes.Upgrade {
 	}
 	s.Pending = schema.ClusterVersion(t.Version).Pending()
 	if a := t.last.Load(); a != nil {
-		s.WaitingFor, s.HeldBy = a.missing, a.holding
+		s.WaitingFor, s.HeldBy, s.Indexing = a.missing, a.holding, a.indexing
 	}
 	return s
 }

@@ -17,6 +17,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 	"grapevine/testnet/simcluster"
 )
 
@@ -205,5 +206,25 @@ func TestABackupThatUsesNewFeaturesIsRestoredOnlyAfterFinalizing(t *testing.T) {
 			}
 			must(c.Operator().FinalizeUpgrade(c.T.Context()))
 		}
+	})
+}
+
+func TestAnUpgradeWaitsForTheIndexesOfEveryNode(t *testing.T) {
+	t.Parallel()
+	run(t, holding, func(c *cluster) {
+		c.SignUpOwnedBy(2, "ada")
+		c.Converge()
+		c.Crash(2)
+		c.Configure = func(*config.Config, *node.Deps) { // the previous release has run, and the build cannot proceed
+			var b store.Batch
+			b.Delete([]byte("mderived"))
+			c.Succeeds(c.Nodes[2].DB.Commit(c.T.Context(), &b))
+			c.Nodes[2].DB.Fill(true)
+		}
+		c.restart(holding, 2)
+		c.wantRefusal(1, "building indexes: node-c")
+		c.Equal("[node-c]", c.status(1).Indexing)
+		c.Nodes[2].DB.Fill(false)
+		c.Eventually("the upgrade is finalized", func() error { return simcluster.ErrorOf(c.Operator().FinalizeUpgrade(c.T.Context())) })
 	})
 }

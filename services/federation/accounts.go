@@ -73,7 +73,7 @@ func (c community) eachAccount(ctx context.Context, ids []string, visit func(acc
 		for i, id := range some {
 			keys[i] = schema.User(id)
 		}
-		rows, err := c.rows.GetMany(ctx, keys)
+		rows, err := c.rows.GetMany(c.cached(ctx), keys) // those that are missing are read again
 		if err != nil {
 			return fmt.Errorf("read %d accounts: %w", len(keys), err)
 		}

@@ -121,8 +121,7 @@ func (c community) checkNotDeleted(ctx context.Context, member string) error {
 	return err
 }
 
-// postFor returns the post of a delivery as it is now. It refuses once that is deleted, or is no longer
-// for any of the accounts behind the inbox.
+// postFor returns the post of a delivery as it is now. It refuses once that is deleted.
 func (c community) postFor(ctx context.Context, d schema.ActivityDelivery) (social.Post, error) {
 	p, err := c.posts.Inspect(ctx, d.Post+d.Shows)
 	if err != nil {
@@ -131,16 +130,25 @@ func (c community) postFor(ctx context.Context, d schema.ActivityDelivery) (soci
 	if p.UpdatedAt().Before(d.Edited) {
 		return p, social.Errorf(social.NotFound, "the edit of post %s has not arrived", p.ID)
 	}
-	if _, err := c.users.Get(ctx, p.Author); err != nil {
-		return p, err
+	if c.checkAudience(c.cached(ctx), p, d) == nil {
+		return p, nil
+	}
+	return p, c.checkAudience(ctx, p, d)
+}
+
+// checkAudience refuses a post that is no longer for any of the accounts behind the inbox of a delivery.
+func (c community) checkAudience(ctx context.Context, p social.Post, d schema.ActivityDelivery) error {
+	_, err := c.users.Get(ctx, p.Author)
+	if err != nil {
+		return err
 	}
 	for _, reader := range d.For {
 		if err = c.checkReader(ctx, p, reader); !isRefusal(err) {
-			return p, err
+			return err
 		}
 	}
 	if len(d.For) < maxNamed {
-		return p, err
+		return err
 	}
 	outcome := err // the delivery does not name all
 	_, err = c.inboxesOf(ctx, audience{followersOf: []string{p.Author}, readersOf: p.ID, wants: func(a account) bool {
@@ -149,7 +157,7 @@ func (c community) postFor(ctx context.Context, d schema.ActivityDelivery) (soci
 		}
 		return false
 	}}, toVisible)
-	return p, cmp.Or(err, outcome)
+	return cmp.Or(err, outcome)
 }
 
 // checkReader refuses a remote account unless it may see a member's post, is a follower or a reader, and is not suspended.

@@ -28,7 +28,7 @@ import (
 	"grapevine/store/memo"
 )
 
-// Config holds the dependencies of a Service. Only Foreign, Steady, Cache and Metrics are optional.
+// Config holds the dependencies of a Service. Only Foreign, Steady, AtLeader, Cache and Metrics are optional.
 type Config struct {
 	Rows    store.Rows
 	Users   *users.Service
@@ -45,6 +45,8 @@ type Config struct {
 	Version    string // of the program
 	// Steady reports whether all nodes have been reachable for a while. Nil means always.
 	Steady func() bool
+	// AtLeader calls Attempt on the leader of a slot. If it is nil, every activity is queued.
+	AtLeader func(ctx context.Context, slot store.Slot, job []byte) error
 	// DoubtsTime reports whether Now may be far ahead, so that nothing must expire. Nil means never.
 	DoubtsTime func() bool
 	// MaxInbox is the maximum number of activities that the node receives at once.
@@ -86,6 +88,7 @@ type Service struct {
 	paused   recent              // hosts that have asked for a pause
 
 	refresher refresher
+	turns     [1024]chan struct{} // locks for Attempt, by slot
 
 	received, delivered *prometheus.CounterVec
 }
@@ -107,6 +110,9 @@ func New(cfg Config) *Service {
 		rendered: memo.NewTable(cfg.Cache, "activitypub_documents", rendered.size), fetchedKeys: memo.NewTable(cfg.Cache, "fetched_keys", fetchedKey.size),
 		received:  counter("inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
 		delivered: counter("delivery_attempts_total", "Attempts to deliver an activity, by outcome: delivered, retried or dropped."),
+	}
+	for i := range s.turns {
+		s.turns[i] = make(chan struct{}, 1)
 	}
 	s.refresher = newRefresher()
 	s.followerIndexes = memo.NewTable(cfg.Cache, "follower_hosts", followerIndex.size)
@@ -132,8 +138,10 @@ type community struct {
 	graph *graph.Service
 	posts *posts.Service
 
-	fetchUntil time.Time // set by briefly
-	checksMove bool      // the accounts that are stored start no further check of a move
+	abandon     func()    // set by Attempt
+	checksLater bool      // a majority is asked for an Undo after the activity is applied, so one owner will do before
+	fetchUntil  time.Time // set by briefly
+	checksMove  bool      // the accounts that are stored start no further check of a move
 
 	fetchesTotals bool // the caller fetches the numbers of the accounts that are stored
 }

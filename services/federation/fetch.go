@@ -133,6 +133,9 @@ func (c community) briefly(ctx context.Context, wait time.Duration) community {
 
 // read fetches a document. It fails with errSlow if brief work cannot wait for it.
 func (c community) read(ctx context.Context, signer, target, accept string) (document, error) {
+	if !c.mayFetch() {
+		return document{}, errQueue
+	}
 	if c.fetchUntil.IsZero() {
 		return c.download(ctx, signer, target, accept)
 	}

@@ -129,6 +129,9 @@ func (c community) receiveWithFiles(ctx context.Context, r posts.RemotePost) (so
 		}
 	}
 	if len(unclear) > 0 {
+		if !c.mayFetch() {
+			return r.Post, errQueue
+		}
 		c.examineBriefly(ctx, r, unclear)
 	}
 	p, err := c.posts.Receive(ctx, r)

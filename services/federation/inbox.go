@@ -27,7 +27,7 @@ func unauthenticated(format string, args ...any) error {
 	return social.Errorf(social.Unauthenticated, format, args...)
 }
 
-// Receive verifies an activity that another server has posted to an inbox, and stores it durably for a
+// Receive verifies an activity that another server has posted to an inbox, and either applies it or stores it durably for a
 // job. It fails with Unauthenticated for a bad signature, with Forbidden for a server that the community
 // does not federate with, and with Unavailable or a *ratelimit.Error if the sender should try again.
 func (s *Service) Receive(ctx context.Context, r activitypub.Request) error {
@@ -110,7 +110,17 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 	if err != nil {
 		return err
 	}
+	if j.Kind == schema.ReceiveActivity && isUsual(a) && !c.isOutdated(signer) && c.finishedAtOnce(ctx, j) {
+		c.noteServer(ctx, signer, true)
+		return nil
+	}
 	return c.accept(ctx, signer, j)
+}
+
+// isOutdated reports whether an account should be fetched again, and this node has not asked for that.
+func (c community) isOutdated(a account) bool {
+	now := c.cfg.Now()
+	return now.Sub(a.Fetched) > profileAge && !c.recent.expiry("actor "+a.ID).After(now)
 }
 
 // accept stores the job for an activity.
@@ -123,10 +133,10 @@ func (c community) accept(ctx context.Context, signer account, j job) error {
 		return &ratelimit.Error{Reason: "too many activities of this actor are waiting", RetryAfter: time.Minute}
 	}
 	ms := []store.Mutation{j.Put()}
-	if j.Actor == signer.ID && c.cfg.Now().Sub(signer.Fetched) > profileAge && c.recent.add("actor "+signer.ID, c.cfg.Now(), profileAge) {
+	if j.Actor == signer.ID && c.isOutdated(signer) && c.recent.add("actor "+signer.ID, c.cfg.Now(), profileAge) {
 		ms = append(ms, job{Actor: signer.ID, Kind: schema.FetchProfile}.Put())
 	}
-	if err := c.write(ctx, ms...); err != nil {
+	if err := c.writeSerially(ctx, ms...); err != nil {
 		return err
 	}
 	c.noteServer(ctx, signer, true)

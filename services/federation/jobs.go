@@ -23,7 +23,7 @@ func (c community) queue(ctx context.Context, j job) error { return c.write(ctx,
 // Kinds returns what the dispatcher of outbound deliveries runs: the jobs of remote accounts, those of
 // members, and deliveries to inboxes. None can delay another.
 func (s *Service) Kinds() []delivery.Kind {
-	jobs := task[job]{s, s.routeJob, community.work}
+	jobs := task[job]{s, s.routeJob, community.workInTurn}
 	inbound := jobs.kind("federation_jobs", schema.FamilyFederationJob, social.IsRemote)
 	inbound.Backlog = &s.admission.backlog
 	outbound := jobs.kind("federation_outbox", schema.FamilyFederationJob, func(actor string) bool { return !social.IsRemote(actor) })

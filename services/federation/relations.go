@@ -36,7 +36,10 @@ func undoKey(actor, activity string) store.Key { return schema.Received(actor, "
 // received reads such a row from a majority, so that the sides of a split do not decide differently. at is
 // zero if there is none.
 func (c community) received(ctx context.Context, k store.Key) (r received, at hlc.Timestamp, err error) {
-	row, err := c.rows.Get(consistency.Majority(ctx), k)
+	if !c.checksLater {
+		ctx = consistency.Majority(ctx)
+	}
+	row, err := c.rows.Get(ctx, k)
 	if errors.Is(err, store.ErrNotFound) {
 		return r, at, nil
 	} else if err != nil {
@@ -114,9 +117,11 @@ func (in inbound) relate(ctx context.Context) error {
 	if in.activity.Is("Announce") && in.object.Is("Update", "Delete") {
 		return in.passedOn(ctx)
 	}
-	isUndone, err := in.isUndone(ctx)
+	first := in
+	first.checksLater = in.cfg.Steady()
+	isUndone, err := first.isUndone(ctx)
 	if err == nil && !isUndone {
-		if err = in.once(ctx, func() (received, error) { return in.begin(ctx) }); err == nil {
+		if err = first.once(ctx, func() (received, error) { return in.begin(ctx) }); err == nil {
 			isUndone, err = in.isUndone(ctx)
 		}
 	}

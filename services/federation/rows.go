@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -15,8 +16,17 @@ import (
 const chunk = 500
 
 func (c community) write(ctx context.Context, ms ...store.Mutation) error {
-	if _, err := c.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
-		return fmt.Errorf("write %s: %w", schema.KindOf(ms[0].Key.Family).Name, err)
+	return c.commit(ctx, store.Write{Mutations: ms})
+}
+
+// writeSerially is write for rows that are then read from the partition's leader alone.
+func (c community) writeSerially(ctx context.Context, ms ...store.Mutation) error {
+	return c.commit(ctx, store.Write{Mutations: ms, Serial: true})
+}
+
+func (c community) commit(ctx context.Context, w store.Write) error {
+	if _, err := c.rows.Write(ctx, w); err != nil {
+		return fmt.Errorf("write %s: %w", schema.KindOf(w.Mutations[0].Key.Family).Name, err)
 	}
 	return nil
 }
@@ -85,4 +95,13 @@ func actorIn(e store.Entry) string {
 	}
 	cause, _ := schema.DecodeCause(e.Row)
 	return cause.By
+}
+
+// cached returns a context for reads from caches while all nodes are reachable, and otherwise ctx. Whatever takes access
+// away waits for the caches, but they may lack what has just been added.
+func (c community) cached(ctx context.Context) context.Context {
+	if c.cfg.Steady() {
+		return consistency.Brief(ctx)
+	}
+	return ctx
 }

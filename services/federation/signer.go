@@ -21,6 +21,11 @@ var (
 // signer returns the account that has made a signature. likely is the URI of the account to try first, or
 // "". An account is stored only once its signature is valid.
 func (c community) signer(ctx context.Context, s activitypub.Signature, likely string) (a account, err error) {
+	if activitypub.SameOrigin(likely, s.KeyID) && c.cfg.Steady() {
+		if a, err := c.storedAt(c.cached(ctx), likely); err == nil && s.Verify(a.Keys[s.KeyID]) {
+			return a, nil
+		}
+	}
 	var storedKey, generation string
 	for _, uri := range []string{likely, strings.TrimSuffix(withoutFragment(s.KeyID), "/main-key")} {
 		if !activitypub.SameOrigin(uri, s.KeyID) {

@@ -9,6 +9,7 @@ import (
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -64,7 +65,7 @@ func (c community) awaitParent(ctx context.Context, reply social.Post, parent st
 	if retry && depth < maxDepth {
 		ms = append(ms, job{Actor: reply.Author, Kind: schema.FetchPost, Subject: parent, Depth: depth + 1}.Put())
 	}
-	if err := errors.Join(c.write(ctx, ms...), c.write(ctx, schema.IndexAlias(alias))); err != nil {
+	if err := errors.Join(c.write(ctx, ms...), c.writeSerially(ctx, schema.IndexAlias(alias))); err != nil {
 		return err
 	}
 	p, err := c.posts.ByURI(ctx, parent) // it may have arrived meanwhile
@@ -77,9 +78,7 @@ func (c community) awaitParent(ctx context.Context, reply social.Post, parent st
 // adoptReplies joins a remote post with the replies that arrived before it.
 func (c community) adoptReplies(ctx context.Context, parent social.Post) error {
 	identifier := waitingFor(parent.Origin.URI)
-	waiting, err := consistency.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) {
-		return c.rows.Scan(ctx, schema.AliasesOf(identifier, maxReplies))
-	})
+	waiting, err := txn.ScanSerial(ctx, c.rows, schema.AliasesOf(identifier, maxReplies))
 	if err != nil {
 		return fmt.Errorf("read the replies that wait for post %s: %w", parent.ID, err)
 	}

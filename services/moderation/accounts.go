@@ -62,18 +62,39 @@ func (s *Service) Accounts(ctx context.Context, who social.Identity, q AccountQu
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil || q.Nobody {
 		return social.Page[Account]{}, err
 	}
-	page, _, err := s.scanAccounts(ctx, q.Remote, pageReq, q.matches)
+	page, _, err := s.scanAccounts(ctx, q, pageReq, func(Account) bool { return true })
 	if err != nil {
 		return page, err
 	}
 	return page, s.addRequests(ctx, page.Items)
 }
 
-// scanAccounts returns a page of the matching accounts of all partitions. It reads a bounded number
-// of accounts, so a page can be short or empty and still have a next one.
-func (s *Service) scanAccounts(ctx context.Context, remote bool, pageReq social.PageRequest, matches func(Account) bool) (social.Page[Account], store.Coverage, error) {
-	return paging.Index(ctx, accountIndex{s.Rows, remote}, schema.User(""), pageReq,
-		func(e store.Entry) (Account, error) { return decodeAccount(e.Key.Sort, e.Row) }, func(a Account) bool { return !matches(a) })
+// list returns the name of a schema.AccountList that has all selected accounts, or "".
+func (q AccountQuery) list() string {
+	switch domain, _ := text.ASCIIHost(q.Domain); {
+	case q.Roles != nil && !slices.ContainsFunc(q.Roles, func(r social.Role) bool { return r.Rank() == 0 }):
+		return schema.StaffList
+	case q.Pending:
+		return string(social.Pending)
+	case q.Domain != "":
+		return "@" + domain
+	case q.Silenced:
+		return string(social.Silenced)
+	case q.Suspended:
+		return string(social.Suspended)
+	}
+	return ""
+}
+
+// scanAccounts returns a page of those accounts of all partitions that match both q and a function. It reads a bounded number
+// of accounts, so the page of a search by name can be short or empty and still have a next one.
+func (s *Service) scanAccounts(ctx context.Context, q AccountQuery, pageReq social.PageRequest, matches func(Account) bool) (social.Page[Account], store.Coverage, error) {
+	decode := func(e store.Entry) (Account, error) { return decodeAccount(e.Key.Sort, e.Row) }
+	hidden := func(a Account) bool { return !q.matches(a) || !matches(a) }
+	if list := q.list(); list != "" && s.Rows.UsesIndexes() {
+		return paging.Listed(ctx, s.Rows, schema.AccountList(list, q.Remote), pageReq, schema.User, decode, hidden)
+	}
+	return paging.Index(ctx, accountIndex{s.Rows, q.Remote}, schema.User(""), pageReq, decode, hidden)
 }
 
 // accountIndex narrows scans of all accounts to the members or to the remote accounts, which sort after

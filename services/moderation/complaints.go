@@ -17,11 +17,13 @@ import (
 // ComplaintQuery selects users' reports in a state. Reporter and User are ids, and empty for any.
 type ComplaintQuery struct{ State, Reporter, User string }
 
+func (q ComplaintQuery) matches(r social.Report) bool {
+	return r.Kind == social.ReportComplaint && (q.Reporter == "" || q.Reporter == r.Reporter) && (q.User == "" || q.User == r.User)
+}
+
 // Complaints is Reports for users' reports alone, with the cursors of a paging.Timeline.
 func (s *Service) Complaints(ctx context.Context, who social.Identity, q ComplaintQuery, pageReq social.PageRequest) (social.Page[social.Report], error) {
-	page, _, err := s.reports(ctx, who, q.State, pageReq, func(r social.Report) bool {
-		return r.Kind == social.ReportComplaint && (q.Reporter == "" || q.Reporter == r.Reporter) && (q.User == "" || q.User == r.User)
-	})
+	page, _, err := s.reports(ctx, who, q.State, &q, pageReq)
 	return page, err
 }
 

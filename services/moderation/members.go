@@ -24,7 +24,7 @@ func (s *Service) Members(ctx context.Context, who social.Identity, q social.Mem
 	if pageReq, err = paging.Verify(pageReq); err != nil {
 		return page, store.Coverage{}, err
 	}
-	filter := AccountQuery{Active: q.State == "active", Pending: q.State == "pending", Silenced: q.State == "silenced", Suspended: q.State == "suspended"}
+	filter := AccountQuery{Remote: q.Remote, Active: q.State == "active", Pending: q.State == "pending", Silenced: q.State == "silenced", Suspended: q.State == "suspended"}
 	if q.Role != "" {
 		filter.Roles = []social.Role{q.Role}
 	}
@@ -41,8 +41,8 @@ func (s *Service) Members(ctx context.Context, who social.Identity, q social.Mem
 			return page, store.Coverage{}, nil
 		}
 	}
-	others, coverage, err := s.scanAccounts(ctx, q.Remote, pageReq, func(a Account) bool {
-		return a.ID != exact.ID && filter.matches(a) && (strings.Contains(strings.ToLower(a.Username), name) || strings.Contains(text.Word(a.DisplayName), name))
+	others, coverage, err := s.scanAccounts(ctx, filter, pageReq, func(a Account) bool {
+		return a.ID != exact.ID && (strings.Contains(strings.ToLower(a.Username), name) || strings.Contains(text.Word(a.DisplayName), name))
 	})
 	for _, a := range others.Items {
 		page.Items = append(page.Items, a.User)

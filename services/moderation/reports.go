@@ -133,17 +133,24 @@ func against(r social.Report, who social.Identity) bool {
 
 // Reports lists the reports in a state, newest first, without complaints about the requesting user.
 func (s *Service) Reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest) (social.Page[social.Report], store.Coverage, error) {
-	page, coverage, err := s.reports(ctx, who, state, pageReq, func(social.Report) bool { return true })
+	page, coverage, err := s.reports(ctx, who, state, nil, pageReq)
 	page.Prev = ""
 	return page, coverage, err
 }
 
-func (s *Service) reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest, matches func(social.Report) bool) (social.Page[social.Report], store.Coverage, error) {
+// reports lists the reports in a state: all, or the complaints that q selects.
+func (s *Service) reports(ctx context.Context, who social.Identity, state string, q *ComplaintQuery, pageReq social.PageRequest) (page social.Page[social.Report], coverage store.Coverage, err error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Report]{}, store.Coverage{}, err
 	}
-	page, coverage, err := paging.Index(ctx, s.Rows, schema.Report(state, ""), pageReq,
-		func(e store.Entry) (social.Report, error) { return schema.DecodeReport(e.Row) }, func(r social.Report) bool { return against(r, who) || !matches(r) })
+	decode := func(e store.Entry) (social.Report, error) { return schema.DecodeReport(e.Row) }
+	hidden := func(r social.Report) bool { return against(r, who) || q != nil && !q.matches(r) }
+	if q != nil && s.Rows.UsesIndexes() {
+		rowOf := func(id string) store.Key { return schema.Report(state, id) }
+		page, coverage, err = paging.Listed(ctx, s.Rows, schema.ComplaintList(state, cmp.Or(q.User, q.Reporter)), pageReq, rowOf, decode, hidden)
+	} else {
+		page, coverage, err = paging.Index(ctx, s.Rows, schema.Report(state, ""), pageReq, decode, hidden)
+	}
 	rules := s.lazyRules(ctx)
 	for i, r := range page.Items {
 		page.Items[i] = describeReport(r, rules)

@@ -8,5 +8,5 @@ type Conversation[P any] struct {
 	Unread   bool   `json:"unread" doc:"Whether the last post is by someone else and newer than your read marker."`
 }
 
-// MaxDirect is how many of an account's newest direct posts are scanned to list its conversations.
+// MaxDirect is how many of an account's direct posts are read at most to list its conversations.
 const MaxDirect = 10_000

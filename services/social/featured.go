@@ -9,6 +9,6 @@ const MaxFeaturedTags = 10
 type FeaturedTag struct {
 	Tag        string     `json:"tag" doc:"Normalized, without #."`
 	Name       string     `json:"name" doc:"As the account wrote it, without #."`
-	Posts      int        `json:"posts" doc:"Public and unlisted posts with the hashtag, among the account's latest 1,000 posts."`
+	Posts      int        `json:"posts" doc:"Public and unlisted posts with the hashtag."`
 	LastPostAt *time.Time `json:"last_post_at,omitempty" doc:"When the newest of them was created."`
 }

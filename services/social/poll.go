@@ -20,7 +20,7 @@ type Poll struct {
 	Multiple bool         `json:"multiple"`
 	EndsAt   time.Time    `json:"ends_at" doc:"In the year 9999 if a poll of another server has no end."`
 	Closed   bool         `json:"closed"`
-	Voters   int          `json:"voters" doc:"The accounts that have voted; up to 100000 are counted."`
+	Voters   int          `json:"voters" doc:"The accounts that have voted."`
 	Choices  []int        `json:"choices,omitempty" nullable:"false" doc:"Your vote, as zero-based indexes into options."`
 
 	HideTotals bool `json:"hide_totals,omitempty" doc:"Whether every option shows 0 votes until the poll ends."`

@@ -228,7 +228,7 @@ func (p Post) appendAttached(texts []string) []string {
 	return texts
 }
 
-// PostCounts counts the likes of a post, and the reposts, replies and quotes that anyone may read, each up to MaxCount.
+// PostCounts counts the likes of a post, and the reposts, replies and quotes that anyone may read.
 type PostCounts struct {
 	Likes   int `json:"likes"`
 	Reposts int `json:"reposts"`
@@ -332,7 +332,7 @@ const MaxTextBytes = 60_000
 // A content warning may also use what the text leaves of MaxText.
 const (
 	MaxEdits    = 1000          // of a post
-	MaxCount    = 100_000       // counts of likes, reposts and replies are capped at this
+	MaxCount    = 100_000       // rows that are read for a count or a list that has no index
 	MaxText     = 5000          // the text
 	MaxWarning  = 500           // the content warning
 	MaxPins     = 5             // of an account

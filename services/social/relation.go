@@ -23,8 +23,8 @@ const (
 // RelationCounts are the numbers of an account's relations.
 type RelationCounts struct {
 	Following int `json:"following_count" doc:"How many accounts it follows. For an account of another server, this and followers_count are what that server reports."`
-	Followers int `json:"followers_count" doc:"How many accounts follow it, up to 1,000,000. With thousands of followers, the count can be a few seconds old."`
-	Friends   int `json:"friends_count" doc:"How many friends it has, counted among its first 10000 friendships and requests."`
+	Followers int `json:"followers_count" doc:"How many accounts follow it."`
+	Friends   int `json:"friends_count" doc:"How many friends it has."`
 }
 
 // Relation describes how an account relates to another.

@@ -28,6 +28,7 @@ const (
 	DropUnfinished      Name = "drop-unfinished"        // a partition moves without the changes that fan-out has not finished
 	SkipRelay           Name = "skip-relay"             // owners whose link has failed do not use a relay
 	IgnoreLease         Name = "ignore-lease"           // a write is applied although its sender has given up
+	KeepIndexRows       Name = "keep-index-rows"        // indexes and counts keep what a row contributed before it changed
 	SkipValidation      Name = "skip-validation"        // a transaction commits although the rows that it read have changed
 
 	// In store/watermark.

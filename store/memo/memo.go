@@ -18,9 +18,9 @@ type Func[V any] struct {
 	Compute func(ctx context.Context, ids []string) ([]V, error)
 	// Size estimates the memory of a value, in bytes.
 	Size func(V) int
-	// Tolerates, which may be nil, reports whether a request accepts a value that may be outdated.
-	// unknown means that no change has been seen, but the request does not track the rows.
-	Tolerates func(ctx context.Context, v V, unknown bool) bool
+	// Tolerates, which may be nil, reports whether a request that does not track the rows accepts a value
+	// to which no change has been seen.
+	Tolerates func(ctx context.Context, v V) bool
 }
 
 // Each turns a function of one ID into a Func.Compute.
@@ -97,7 +97,7 @@ func (m *Memo[V]) cached(ctx context.Context, at target) (v V, ok bool) {
 	if tracked && e.version == at.version {
 		return v, true
 	}
-	return v, m.f.Tolerates != nil && m.f.Tolerates(ctx, v, !tracked && e.version.changes == at.version.changes)
+	return v, m.f.Tolerates != nil && !tracked && e.version.changes == at.version.changes && m.f.Tolerates(ctx, v)
 }
 
 // compute sets and caches the values of targets.

@@ -168,25 +168,6 @@ func TestValueIsNotCachedIfChangesCouldBeMissed(t *testing.T) {
 	}
 }
 
-func TestOutdatedValueIsServedWhileItIsTolerated(t *testing.T) {
-	f, tolerated := newFixture(t, 1<<20), true
-	m := memo.New(f.cache, memo.Func[int]{
-		Name: "numbers", Size: func(int) int { return 8 },
-		Compute:   memo.Each(func(ctx context.Context, id string) (int, error) { return f.read(ctx, key(1, id)), nil }),
-		Tolerates: func(context.Context, int, bool) bool { return tolerated },
-	})
-	for _, step := range []struct {
-		tolerated bool
-		want      int
-	}{{true, 0}, {true, 0}, {false, 2}} {
-		tolerated = step.tolerated
-		if n, err := m.Get(t.Context(), "1a"); n != step.want || err != nil {
-			t.Errorf("%+v: %d, %v", step, n, err)
-		}
-		f.write(key(1, "1a"))
-	}
-}
-
 func TestUntrackedRequestIsToldOfChangesThatWereSeen(t *testing.T) {
 	f := newFixture(t, 1<<20)
 	m := memo.New(f.cache, memo.Func[int]{
@@ -195,7 +176,7 @@ func TestUntrackedRequestIsToldOfChangesThatWereSeen(t *testing.T) {
 			f.computed++
 			return f.read(ctx, key(1, id)), nil
 		}),
-		Tolerates: func(_ context.Context, _ int, unknown bool) bool { return unknown },
+		Tolerates: func(context.Context, int) bool { return true },
 	})
 	f.versions[1] = 0
 	if f.cached(m, "1a") || !f.cached(m, "1a") {

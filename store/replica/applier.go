@@ -192,7 +192,10 @@ func (s *Store) inEngineBatch(fn func(*engineBatch) error) error {
 	err := s.engine.View(func(snapshot store.Snapshot) error {
 		eb = s.newEngineBatch(snapshot)
 		defer func() { eb.snapshot = nil }() // eb outlives the snapshot
-		return fn(eb)
+		if err := fn(eb); err != nil {
+			return err
+		}
+		return eb.updateIndexes()
 	})
 	if err != nil {
 		return err
@@ -253,7 +256,7 @@ func (s *Store) notifyCoordinated(group []work) {
 // nextWork returns more work for the engine batch, or nil if the engine batch is full or
 // the queue is empty.
 func (s *Store) nextWork(eb *engineBatch) work {
-	if eb.size() > s.engine.MaxBatch()*5/8 { // a large write or a page takes a third of a batch
+	if eb.size() > maxCommit*5/8 { // a large write or a page takes a third of a batch
 		return nil
 	}
 	select {
@@ -267,9 +270,8 @@ func (s *Store) nextWork(eb *engineBatch) work {
 // commit makes the engine batch durable and then visible. It invalidates caches before it updates
 // the vectors, so that a reader that sees a dot cannot get a cached value from before that write.
 func (s *Store) commit(eb *engineBatch) error {
-	eb.finish(s.Last())
-	if len(eb.out.Ops) == 0 {
-		return nil
+	if err := eb.finish(s.Last()); err != nil || len(eb.out.Ops) == 0 {
+		return err
 	}
 	// A commit must not be cancelled halfway, since it must be known whether its dots were used.
 	ctx := context.WithoutCancel(s.ctx)
@@ -296,6 +298,7 @@ func (s *Store) settleEngineBatch(eb *engineBatch) {
 	for _, p := range eb.used {
 		s.partitions[p].add(&eb.parts[p], now)
 	}
+	s.indexProgress.Store(eb.indexProgress)
 	for _, then := range eb.then {
 		then()
 	}

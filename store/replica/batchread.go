@@ -115,7 +115,7 @@ const maxConcurrentReads = 16
 
 // one is like run, for a single query.
 func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
-	if qs := []Q{q}; !m.caches(ctx, qs) && !transact.Of(ctx).Covers(m.slot(q)) && !m.prefersMajority(ctx, qs) {
+	if qs := []Q{q}; !m.caches(ctx, qs) && !transact.Of(ctx).Covers(m.slot(q)) && !m.prefersMajority(ctx, qs) && !m.computes(qs) {
 		memo.Observe(ctx, qs, m.asRead)
 		p := m.s.partitionOf(m.slot(q))
 		as, err := m.at(m.s, ctx, p, wire.DemandOf(ctx, p), qs)
@@ -132,6 +132,9 @@ func (m batchRead[Q, A]) caches(ctx context.Context, qs []Q) bool {
 
 // run answers a batch.
 func (m batchRead[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
+	if m.computes(qs) {
+		return split(ctx, qs, func(q Q) bool { return m.asRead(q).Family.IsIndex() }, m.compute, m.run)
+	}
 	if m.prefersMajority(ctx, qs) {
 		if as, err := m.run(withQuorum(ctx), qs); !errors.Is(err, store.ErrUnavailable) {
 			return as, err
@@ -141,6 +144,29 @@ func (m batchRead[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
 		return m.inTransaction(ctx, t, qs)
 	}
 	return m.anywhere(ctx, qs)
+}
+
+// split answers the selected queries of a batch in one way, and then the others in another.
+func split[Q, A any](ctx context.Context, qs []Q, selects func(Q) bool, selected, others func(context.Context, []Q) ([]A, error)) ([]A, error) {
+	var groups [2]readGroup[Q]
+	for i, q := range qs {
+		b := &groups[one(!selects(q))]
+		b.queries, b.places = append(b.queries, q), append(b.places, i)
+	}
+	out := make([]A, len(qs))
+	for n, read := range [...]func(context.Context, []Q) ([]A, error){selected, others} {
+		if len(groups[n].queries) == 0 {
+			continue
+		}
+		as, err := read(ctx, groups[n].queries)
+		if err != nil {
+			return nil, err
+		}
+		for i, a := range as {
+			out[groups[n].places[i]] = a
+		}
+	}
+	return out, nil
 }
 
 // anywhere answers a batch from the cache, and reads the rest from the best owners.

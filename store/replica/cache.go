@@ -81,13 +81,19 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 	}
 	var reads, missed []store.Read
 	ignore := func(int, rowcache.Answer) {}
-	for _, i := range s.fromCache(ctx, len(remote), func(i int) store.Read { return remote[i][0] }, ignore) {
+	for _, i := range s.fromCache(ctx, len(remote), func(i int) store.Read { return probe(remote[i][0]) }, ignore) {
 		if s.subscriber.SourceFor(ctx, s.partitionOf(remote[i][0].Slot)) != "" {
-			reads = append(reads, remote[i]...)
+			list := remote[i]
+			if len(list) > 1 && includes(list[1], list[0]) {
+				list = list[1:]
+			}
+			reads = append(reads, list...)
 		}
 	}
-	for _, i := range s.fromCache(ctx, len(reads), func(i int) store.Read { return reads[i] }, ignore) {
-		missed = append(missed, reads[i])
+	for _, i := range s.fromCache(ctx, len(reads), func(i int) store.Read { return probe(reads[i]) }, ignore) {
+		if !reads[i].Family.IsIndex() || s.UsesIndexes() {
+			missed = append(missed, reads[i])
+		}
 	}
 	if len(missed) == 0 {
 		return
@@ -100,6 +106,20 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 			return nil, nil
 		},
 	}.gather(ctx, missed, nil)
+}
+
+// probe returns a read that the cache can answer whenever it can answer r, without copying rows.
+func probe(r store.Read) store.Read {
+	if r.Kind == store.ReadRange {
+		r.Kind = store.ReadCount
+	}
+	return r
+}
+
+// includes reports whether a read is another one with a higher limit.
+func includes(r, other store.Read) bool {
+	other.Limit = max(other.Limit, r.Limit)
+	return r == other
 }
 
 // afterWrite runs after a write that this node requested. It makes this node's next reads of the

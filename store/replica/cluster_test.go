@@ -1,6 +1,7 @@
 package replica_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -17,6 +18,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/store"
+	"grapevine/store/index"
 	"grapevine/store/memdb"
 	"grapevine/store/replica"
 	"grapevine/store/ring"
@@ -48,6 +50,9 @@ type cluster struct {
 	listening   atomic.Pointer[func(p2p.NodeID, store.Event)]
 	// indexes, if not nil, replaces the indexed families of nodes that start.
 	indexes func(store.Family) bool
+	// derives, if not nil, replaces the indexes of nodes that start. Until unused is cleared, none reads them.
+	derives *index.Set
+	unused  atomic.Bool
 	// public is Config.Public for nodes that start.
 	public func(store.Family, crdt.Row) bool
 }
@@ -138,6 +143,7 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		Transport: c.transport(net.Transport()), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed, Defaults: defaults,
+		Indexes: cmp.Or(c.derives, byValue(1)), AllHaveIndexes: func() bool { return !c.unused.Load() },
 		Public: c.public,
 		Stamp: func(k store.Key) uint64 {
 			if k.Family == unstamped {
@@ -301,6 +307,9 @@ func (c *cluster) equal() error {
 		return err
 	}
 	for _, n := range c.running() {
+		if err := n.store.CheckIndexes(); err != nil {
+			c.t.Fatalf("%s: %v", n.id, err)
+		}
 		for _, p := range n.store.Status() {
 			if !slices.Contains(p.Owners, n.id) {
 				continue

@@ -26,9 +26,9 @@ func (s *Store) View(ctx context.Context, fn func(store.View) error) error {
 	if s.placement.Load() == nil {
 		return store.ErrUnavailable
 	}
-	newest := uint64(0)
+	newest, hasIndexes := uint64(0), s.HasIndexes()
 	err := s.engine.View(func(snapshot store.Snapshot) error {
-		l := snapshotReader{s, snapshot}
+		l := snapshotReader{s, snapshot, hasIndexes}
 		err := l.ChangesBack(func(c store.Change) bool {
 			newest = c.Seq
 			return false
@@ -36,7 +36,7 @@ func (s *Store) View(ctx context.Context, fn func(store.View) error) error {
 		if err != nil {
 			return err
 		}
-		return fn(l)
+		return fn(localView{l})
 	})
 	// A commit reaches the engine slightly before the vectors are updated.
 	for err == nil && s.Last() < newest {
@@ -86,20 +86,29 @@ func (s *Store) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Part
 	}
 }
 
-// snapshotReader implements store.View.
+// snapshotReader reads one snapshot, for this node or for a peer.
 type snapshotReader struct {
-	s        *Store
-	snapshot store.Snapshot
+	s          *Store
+	snapshot   store.Snapshot
+	hasIndexes bool // before the snapshot was taken
 }
 
 // Get implements store.View.
 func (l snapshotReader) Get(k store.Key) (crdt.Row, error) {
+	if k.Family.IsIndex() && !l.hasIndexes {
+		return crdt.Row{}, wire.ErrNotServing
+	}
 	row, _, err := readRow(l.snapshot, k)
 	return row, err
 }
 
 // Scan implements store.View.
-func (l snapshotReader) Scan(r store.Range) ([]store.Entry, error) { return scanRange(l.snapshot, r) }
+func (l snapshotReader) Scan(r store.Range) ([]store.Entry, error) {
+	if r.Family.IsIndex() && !l.hasIndexes {
+		return nil, wire.ErrNotServing
+	}
+	return scanRange(l.snapshot, r)
+}
 
 // Count implements subscription.Snapshot.
 func (l snapshotReader) Count(r store.Range) (int, error) { return countRange(l.snapshot, r) }

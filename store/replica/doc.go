@@ -15,6 +15,7 @@
 //	route.go, batchread.go  reads
 //	transaction.go          who coordinates, and the reads and validation of transactions
 //	defaults.go             reads and writes for which their family asks more owners
+//	indexes.go              secondary indexes and counts
 //	sync.go, snapshot.go    anti-entropy
 //	inherit.go              the progress of fan-out, which moves with a partition
 //	catchup.go              when a copy may serve reads

@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"slices"
 	"time"
 
@@ -130,6 +131,7 @@ type sweepWork struct {
 	// The rows up to the engine key after are deleted, so the scan skips the engine's tombstones.
 	// The work sets reached to the last row that it deletes.
 	after, reached []byte
+	afterIndexRow  []byte // like after, for the rows of indexes
 	done           chan error
 }
 
@@ -140,6 +142,9 @@ func (w *sweepWork) wait() error      { return <-w.done }
 func (w *sweepWork) add(eb *engineBatch) error {
 	if !eb.peek(w.partition).dropping {
 		return nil
+	}
+	if more, err := w.sweepIndexes(eb); more || err != nil {
+		return err
 	}
 	left := sweepChunk
 	err := eb.s.scanPartition(eb.snapshot, w.partition, w.after, func(key, _ []byte) (bool, error) {
@@ -170,4 +175,18 @@ func (w *sweepWork) add(eb *engineBatch) error {
 		eb.part(w.partition).record = rec
 	}
 	return err
+}
+
+// sweepIndexes deletes some rows of indexes, which go first, and reports whether there may be more.
+func (w *sweepWork) sweepIndexes(eb *engineBatch) (more bool, _ error) {
+	if w.after != nil {
+		return false, nil
+	}
+	first, last := eb.s.Ring().Slots(w.partition)
+	if w.afterIndexRow == nil {
+		w.afterIndexRow = binary.BigEndian.AppendUint16([]byte{spaceDerived}, uint16(first))
+	}
+	reached, err := eb.dropIndexRows(w.afterIndexRow, last, buildChunk)
+	eb.then = append(eb.then, func() { w.afterIndexRow = reached })
+	return reached != nil, err
 }

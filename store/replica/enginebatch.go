@@ -12,6 +12,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/store"
 	"grapevine/store/fault"
+	"grapevine/store/index"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -36,6 +37,10 @@ type engineBatch struct {
 	clock    hlc.Timestamp
 	identity identity
 	then     []func() // called once the batch is durable
+
+	indexProgress *indexProgress
+	derived       index.Changes
+	indexRows     []store.Key // changed by updateIndexes, ascending
 }
 
 // staged is a row that the engine batch has read and possibly changed.
@@ -45,9 +50,10 @@ type staged struct {
 	next    *staged // an earlier one with the same hash
 	unread  bool
 	row     crdt.Row
-	size    int  // of the entry in the engine, 0 if there is none
-	existed bool // it was visible to readers before
-	marked  bool // its Removed was not empty before
+	stored  crdt.Row // before the engine batch
+	size    int      // of the entry in the engine, 0 if there is none
+	existed bool     // it was visible to readers before
+	marked  bool     // its Removed was not empty before
 	dirty   bool
 	emitted bool // it is in the change stream
 }
@@ -59,6 +65,9 @@ type part struct {
 	statsDelta stats
 	ends       bool // a dot that it adds has ended a birth
 }
+
+// maxCommit is the maximum size of an engine batch without its rows of indexes, which can be several times as large.
+const maxCommit = 768 << 10
 
 // fewRows is the size up to which a map of rows is cheap to clear.
 const fewRows = 256
@@ -85,6 +94,7 @@ func (s *Store) newEngineBatch(snapshot store.Snapshot) *engineBatch {
 	*eb = engineBatch{
 		s: s, snapshot: snapshot, identity: s.identity.now(), rows: eb.rows, parts: eb.parts, used: eb.used[:0], slab: eb.slab[:0], dirty: eb.dirty[:0],
 		out: store.Batch{Ops: eb.out.Ops[:0]}, bytes: eb.bytes[:0], changes: eb.changes[:0], stale: eb.stale[:0], touched: eb.touched, named: eb.named[:0],
+		indexProgress: s.indexProgress.Load(), indexRows: eb.indexRows[:0],
 	}
 	return eb
 }
@@ -173,7 +183,7 @@ func (eb *engineBatch) load(p store.Partition, rows ...*staged) error {
 
 // loaded records the stored state of a row, and the size of its entry.
 func (r *staged) loaded(row crdt.Row, size int) {
-	r.row, r.size, r.unread = row, size, false
+	r.row, r.stored, r.size, r.unread = row, row, size, false
 	r.existed, r.marked = row.Exists(), len(row.Removed) > 0
 }
 
@@ -426,7 +436,7 @@ func (eb *engineBatch) enter(p store.Partition, d causal.Dot, rows []touched) {
 
 // finish adds the operations for all staged rows to the batch. Changes are numbered from
 // after+1.
-func (eb *engineBatch) finish(after uint64) {
+func (eb *engineBatch) finish(after uint64) error {
 	for _, r := range eb.dirty { // a separate loop, for the same reason as in load
 		if !r.row.IsZero() {
 			eb.s.keyFilter.add(eb.s.partitionOf(r.key.Slot), r.summary)
@@ -453,6 +463,13 @@ func (eb *engineBatch) finish(after uint64) {
 	if eb.clock > 0 {
 		eb.out.Put(metaKey(metaClock), binary.BigEndian.AppendUint64(nil, uint64(eb.clock)))
 	}
+	if eb.out.Size() > maxCommit {
+		return store.ErrBatchTooLarge
+	}
+	if eb.putIndexRows(); len(eb.changes) > 0 || eb.indexProgress != eb.s.indexProgress.Load() {
+		eb.putIndexProgress(after)
+	}
+	return nil
 }
 
 func (eb *engineBatch) put(k store.Key, r *staged) {

@@ -69,7 +69,7 @@ func (s *Store) unfinished(snapshot store.Snapshot, id store.Partition) (changes
 		from = min(from, cursors[i])
 	}
 	size, searched := 0, 0
-	err = snapshotReader{s, snapshot}.Changes(from, func(c store.Change) bool {
+	err = snapshotReader{s: s, snapshot: snapshot}.Changes(from, func(c store.Change) bool {
 		if searched += len(c.Keys); c.Partition != id {
 			return searched <= maxSearched
 		}

@@ -31,7 +31,11 @@ type filterGeneration struct {
 type keySummary struct{ stamp, hash uint64 }
 
 func (s *Store) summarize(k store.Key) keySummary {
-	return keySummary{s.cfg.Stamp(k), xxh3.HashStringSeed(k.Sort, uint64(k.Slot)<<8|uint64(k.Family))}
+	summary := keySummary{hash: xxh3.HashStringSeed(k.Sort, uint64(k.Slot)<<8|uint64(k.Family))}
+	if !k.Family.IsIndex() { // the filter does not see their rows
+		summary.stamp = s.cfg.Stamp(k)
+	}
+	return summary
 }
 
 // bits returns four bits within one word, so that a key costs one memory access.

@@ -11,6 +11,7 @@ import (
 // The engine's key space. Each kind of key begins with its own byte.
 const (
 	spaceData    = 'd' // slot, family, sort      -> row
+	spaceDerived = 'x' // slot, family, sort      -> row of a secondary index
 	spaceIndex   = 'i' // family, sort            -> slot, for indexed families
 	spacePublic  = 'j' // family, sort            -> slot, for their public rows
 	spaceDots    = 'l' // partition, replica, seq -> rows touched and births ended by the dot
@@ -25,6 +26,7 @@ const (
 	metaClock   = "clock"   // highest timestamp issued, 8 bytes
 	metaView    = "ring"    // the ring view
 	metaIndexed = "indexed" // the families that are completely indexed, one byte each, and publicIndexed
+	metaDerived = "derived" // the indexProgress
 	metaCursor  = "cursor/" // + consumer: 8 bytes
 )
 
@@ -38,13 +40,17 @@ func dataKey(k store.Key) []byte {
 }
 
 func dataPrefix(b []byte, slot store.Slot, family store.Family) []byte {
-	b = binary.BigEndian.AppendUint16(append(b, spaceData), uint16(slot))
+	space := byte(spaceData)
+	if family.IsIndex() {
+		space = spaceDerived
+	}
+	b = binary.BigEndian.AppendUint16(append(b, space), uint16(slot))
 	return append(b, byte(family))
 }
 
 // parseDataKey is the inverse of dataKey.
 func parseDataKey(b []byte) (store.Key, error) {
-	if len(b) < 4 || b[0] != spaceData {
+	if len(b) < 4 || b[0] != spaceData && b[0] != spaceDerived {
 		return store.Key{}, wire.ErrMalformed
 	}
 	return store.Key{

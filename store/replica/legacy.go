@@ -34,6 +34,7 @@ func (s *Store) reindex() error {
 		}
 		if from == nil {
 			b.Put(metaKey(metaIndexed), indexed)
+			b.Delete(metaKey(metaDerived)) // another release has run, and may have dropped partitions without logging a change
 		}
 		err := s.engine.Commit(s.ctx, &b)
 		if errors.Is(err, store.ErrNoSpace) {
@@ -52,7 +53,7 @@ func (s *Store) unindexed(b *store.Batch, from, known []byte) (next []byte, err 
 	var bad error
 	err = s.engine.View(func(snapshot store.Snapshot) error {
 		return snapshot.Scan([]byte{spaceData}, from, false, func(key, value []byte) bool {
-			if b.Size() > s.engine.MaxBatch()/2 {
+			if b.Size() > maxCommit/2 {
 				next = bytes.Clone(key)
 				return false
 			}

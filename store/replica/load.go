@@ -30,7 +30,7 @@ func (s *Store) loadPartitions(pl *placement) error {
 	}
 	s.partitions = partitions
 	s.subscriber.SetPartitions(len(partitions))
-	return s.changeLog.load()
+	return nil
 }
 
 func loadRecords(snapshot store.Snapshot, _ *placement, partitions []*partition) error {

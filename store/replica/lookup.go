@@ -63,7 +63,7 @@ func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request looku
 	}
 	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
 	served := func() bool {
-		return !slices.ContainsFunc(ks, func(k store.Key) bool { return !s.serves(s.partitionOf(k.Slot)) }) &&
+		return !slices.ContainsFunc(ks, func(k store.Key) bool { return !s.serves(s.partitionOf(k.Slot)) || s.lacks(k.Family) }) &&
 			!slices.ContainsFunc(rs, func(r store.Range) bool { return !s.serves(s.partitionOf(r.Slot)) })
 	}
 	if !served() {

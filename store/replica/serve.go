@@ -75,6 +75,8 @@ func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readReq
 		defer reply.truncate()
 	}
 	switch {
+	case request.Range != nil && s.lacks(request.Range.Family), request.Index != nil && s.lacks(request.Index.Family):
+		return readReply{}, wire.ErrNotServing
 	case request.Range != nil:
 		r := *request.Range
 		if s.partitionOf(r.Slot) != request.Partition || r.Limit < 1 || r.Limit > wire.MaxRead {
@@ -109,7 +111,9 @@ func (s *Store) handleGet(ctx context.Context, request readRequest) (readReply, 
 		if err != nil || s.partitionOf(k.Slot) != request.Partition {
 			return readReply{}, wire.ErrMalformed
 		}
-		ks[i] = k
+		if ks[i] = k; s.lacks(k.Family) {
+			return readReply{}, wire.ErrNotServing
+		}
 	}
 	var rows []crdt.Row
 	err := s.readHere(ctx, request.Partition, request.Demand, func() (err error) {

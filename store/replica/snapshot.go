@@ -211,7 +211,7 @@ func (w *snapshotPage) add(eb *engineBatch) error {
 	if cut != nil {
 		reached = cut
 	}
-	budget := eb.size() + eb.s.engine.MaxBatch()/3
+	budget := eb.size() + maxCommit/3
 	var changed []store.Key
 	remote, done := w.rows, w.after
 	for len(remote)+len(local) > 0 && eb.size() <= budget {

@@ -88,7 +88,7 @@ func (w *snapshotCleanup) settle(eb *engineBatch, after []byte) (last []byte, er
 				return false, err
 			}
 		}
-		if seen < cleanupChunk && eb.size() <= eb.s.engine.MaxBatch()/3 {
+		if seen < cleanupChunk && eb.size() <= maxCommit/3 {
 			return true, nil
 		}
 		last = bytes.Clone(key)

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/relay"
 	"grapevine/store"
+	"grapevine/store/index"
 	"grapevine/store/replica/internal/membership"
 	"grapevine/store/replica/internal/stream"
 	"grapevine/store/replica/internal/wire"
@@ -52,6 +54,10 @@ type Config struct {
 	// Public reports whether IndexRange.Public selects a row of an indexed family. Once true,
 	// it must stay true while the row exists. Nil means no row.
 	Public func(store.Family, crdt.Row) bool
+	// Indexes are the secondary indexes and counts; default none. AllHaveIndexes reports whether all
+	// owners keep them; default always.
+	Indexes        *index.Set
+	AllHaveIndexes func() bool
 	// Stamp returns a number that depends on a key alone and is mostly higher for newer rows, such
 	// as a time in the key, or 0. New rows that have one are written faster. Nil means 0 for all.
 	Stamp func(store.Key) uint64
@@ -138,6 +144,7 @@ type Store struct {
 	room          *semaphore.Weighted
 	submitting    sync.RWMutex // read-locked while queueing; locked once, to refuse what is queued
 	keyFilter     keyFilter
+	indexProgress atomic.Pointer[indexProgress]
 	spare         *engineBatch // the previous engine batch, whose memory the next one reuses
 	outbox        *outbox
 	throttled     chan *delivery
@@ -187,6 +194,9 @@ func Open(cfg Config) (*Store, error) {
 	if err := s.reindex(); err != nil {
 		return nil, err
 	}
+	if err := cmp.Or(s.changeLog.load(), s.engine.View(s.loadIndexProgress)); err != nil {
+		return nil, fmt.Errorf("replica: %w", err)
+	}
 	if err := s.openStream(); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
@@ -206,7 +216,7 @@ func Open(cfg Config) (*Store, error) {
 		_ = s.Close() // keep the first error
 		return nil, fmt.Errorf("replica: %w", err)
 	}
-	for _, run := range []func(){s.runApplier, s.runThrottled, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runMaintenance, s.runHeartbeat, s.runWatermarks} {
+	for _, run := range []func(){s.runApplier, s.runThrottled, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runMaintenance, s.runHeartbeat, s.runWatermarks, s.runIndexBuild} {
 		s.done.Go(run)
 	}
 	return s, nil
@@ -230,6 +240,12 @@ func (c *Config) setDefaults() {
 	}
 	if c.Listener == nil {
 		c.Listener = func(store.Event) {}
+	}
+	if c.Indexes == nil {
+		c.Indexes = new(index.Set)
+	}
+	if c.AllHaveIndexes == nil {
+		c.AllHaveIndexes = func() bool { return true }
 	}
 	if c.Stamp == nil {
 		c.Stamp = func(store.Key) uint64 { return 0 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sort"
 	"time"
 
 	"grapevine/crdt"
@@ -48,6 +49,11 @@ func (s *Store) Follow(ctx context.Context) []uint64 {
 // spread passes the changes of a commit to the caches, and then to the listener and to other nodes.
 func (s *Store) spread(eb *engineBatch) {
 	s.subscriber.Committed(eb.stale, func(k store.Key) crdt.Row { return eb.stage(k).row })
+	for rest := eb.indexRows; len(rest) > 0; { // first, so that whoever hears of a write can read its counts
+		n := sort.Search(len(rest), func(i int) bool { return rest[i].Slot > rest[0].Slot })
+		s.emit(eb, s.partitionOf(rest[0].Slot), causal.Dot{}, rest[:n])
+		rest = rest[n:]
+	}
 	for _, c := range eb.changes {
 		s.emit(eb, c.Partition, c.Dot, c.Keys)
 	}
@@ -67,6 +73,7 @@ func (s *Store) emit(eb *engineBatch, p store.Partition, dot causal.Dot, keys []
 		row.emitted = true
 		switch prefix, how := s.cfg.Publication(k); {
 		case row.unread: // the change is unfinished work of a previous owner
+		case s.lacks(k.Family), how == store.Announced && len(r.Rows) > 0 && r.Rows[len(r.Rows)-1].Key == prefix:
 		case how == store.Announced:
 			r.Rows, r.Announced = append(r.Rows, store.Entry{Key: prefix}), append(r.Announced, true)
 		case how == store.Published || s.cfg.Cached(k.Family):
@@ -112,7 +119,8 @@ func (h streamHost) Healthy(node p2p.NodeID) bool {
 }
 
 func (h streamHost) View(fn func(stream.Snapshot) error) error {
-	return h.engine.View(func(snapshot store.Snapshot) error { return fn(snapshotReader{h.Store, snapshot}) })
+	hasIndexes := h.HasIndexes()
+	return h.engine.View(func(snapshot store.Snapshot) error { return fn(snapshotReader{h.Store, snapshot, hasIndexes}) })
 }
 
 func (h streamHost) Await(ctx context.Context, needs []wire.PartitionDemand) error {

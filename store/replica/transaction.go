@@ -57,34 +57,13 @@ func (s *Store) takeOver(ctx context.Context, p store.Partition, serial bool) (e
 // inTransaction answers a batch of which the transaction covers some reads. It sends those to the coordinator,
 // and records their results.
 func (m batchRead[Q, A]) inTransaction(ctx context.Context, t *transact.Transaction, qs []Q) ([]A, error) {
-	var covered, others readGroup[Q]
-	for i, q := range qs {
-		b := &others
-		if t.Covers(m.slot(q)) {
-			b = &covered
+	return split(ctx, qs, func(q Q) bool { return t.Covers(m.slot(q)) }, func(ctx context.Context, covered []Q) ([]A, error) {
+		as, err := m.atCoordinator(ctx, covered)
+		for i := 0; i < len(as) && err == nil; i++ {
+			t.Record(m.check(covered[i], as[i]))
 		}
-		b.queries, b.places = append(b.queries, q), append(b.places, i)
-	}
-	out := make([]A, len(qs))
-	for _, b := range []*readGroup[Q]{&covered, &others} {
-		read := m.anywhere
-		if len(b.queries) == 0 {
-			continue
-		} else if b == &covered {
-			read = m.atCoordinator
-		}
-		as, err := read(ctx, b.queries)
-		if err != nil {
-			return nil, err
-		}
-		for i, a := range as {
-			out[b.places[i]] = a
-		}
-	}
-	for _, i := range covered.places {
-		t.Record(m.check(qs[i], out[i]))
-	}
-	return out, nil
+		return as, err
+	}, m.anywhere)
 }
 
 // atCoordinator reads queries of one slot from its coordinator.

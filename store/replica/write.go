@@ -114,6 +114,9 @@ func (s *Store) checkWrite(w store.Write) (store.Partition, int, error) {
 		if s.partitionOf(m.Key.Slot) != p {
 			return 0, 0, errors.New("replica: a write spans partitions")
 		}
+		if m.Key.Family.IsIndex() {
+			return 0, 0, errors.New("replica: a write names a row of an index")
+		}
 		if len(m.Key.Sort) > store.MaxSort {
 			return 0, 0, errors.New("replica: a write names a key that is too long")
 		}

@@ -100,6 +100,13 @@ func (c *Cluster) Run(test func()) {
 		}
 	}
 	test()
+	for i, n := range c.Nodes {
+		if n.Up {
+			if err := n.Store().CheckIndexes(); err != nil {
+				c.T.Errorf("node %d: %v", i, err)
+			}
+		}
+	}
 }
 
 // Add starts one more node, and returns its number.

@@ -72,7 +72,7 @@ func onDisk(b *testing.B, net *simnet.Network, id p2p.NodeID, joins bool) *node.
 }
 
 // PutRows writes rows in large batches.
-func PutRows(b *testing.B, n *node.Node, ms []store.Mutation) {
+func PutRows(b testing.TB, n *node.Node, ms []store.Mutation) {
 	b.Helper()
 	byPartition := map[store.Partition][]store.Mutation{}
 	for _, m := range ms {
@@ -87,7 +87,7 @@ func PutRows(b *testing.B, n *node.Node, ms []store.Mutation) {
 	}
 }
 
-func write(b *testing.B, n *node.Node, ms []store.Mutation) {
+func write(b testing.TB, n *node.Node, ms []store.Mutation) {
 	b.Helper()
 	if _, err := n.Store().Write(b.Context(), store.Write{Mutations: ms}); err != nil {
 		b.Fatal(err)

@@ -65,14 +65,14 @@ var roles = map[social.Role]accountRole{
 	social.RoleAdmin:     {ID: "2", Name: "Admin"},
 }
 
-// account renders a user with current counts, for a profile.
+// account renders a user for a profile.
 func (c *call) account(u social.User) (*account, error) {
 	c.f.Federation.RefreshAccount(c.who, u)
-	p := person{user: u}
-	if err := unlessUnavailable(c.count(u.ID, &p.counts)); err != nil {
+	counts, err := c.countsOf([]social.User{u})
+	if err != nil {
 		return nil, err
 	}
-	a := c.renderAccount(p)
+	a := c.renderAccount(person{u, counts[0]})
 	if u.MovedTo == "" {
 		return a, nil
 	}
@@ -81,7 +81,7 @@ func (c *call) account(u social.User) (*account, error) {
 	return a, unlessUnavailable(err)
 }
 
-// accounts renders users in order. Their counts may be stale; see countAge.
+// accounts renders users in order.
 func (c *call) accounts(users []social.User) ([]*account, error) {
 	counts, err := c.countsOf(users)
 	if err != nil {

@@ -96,17 +96,17 @@ type Publishing interface {
 // Front implements gateway.Front. Its fields do not change after New.
 type Front struct {
 	Config
-	mux     *http.ServeMux
-	table   []*route
-	mounted http.Handler
-	counts  memo.Table[accountCounts]
-	encoded memo.Table[*encodedStatus]
+	mux             *http.ServeMux
+	table           []*route
+	mounted         http.Handler
+	encodedAccounts memo.Table[*encodedAccount]
+	encoded         memo.Table[*encodedStatus]
 }
 
 // New returns the front.
 func New(cfg Config) *Front {
 	cfg.PublicURL = strings.TrimSuffix(cfg.PublicURL, "/")
-	f := &Front{Config: cfg, mux: http.NewServeMux(), counts: newCountCache(cfg.Cache), encoded: newStatusCache(cfg.Cache)}
+	f := &Front{Config: cfg, mux: http.NewServeMux(), encodedAccounts: newAccountCache(cfg.Cache), encoded: newStatusCache(cfg.Cache)}
 	f.routes()
 	f.mux.HandleFunc("/", f.noRoute)
 	f.mounted = cfg.Gateway.Mount(f)

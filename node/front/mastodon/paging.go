@@ -104,6 +104,8 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 			next = id(items[len(items)-1])
 		}
 		c.link(next, id(items[0]))
+	} else if p.MinID == "" && len(page.Items) == 0 && page.Next > above {
+		c.link(page.Next, "")
 	}
 	return items, nil
 }

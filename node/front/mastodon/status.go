@@ -47,6 +47,19 @@ type status struct {
 	Poll               *poll          `json:"poll"`
 	Quote              *quote         `json:"quote"`
 	QuoteApproval      quoteApproval  `json:"quote_approval"`
+
+	author string
+}
+
+// each visits a status, which may be nil, and those inside it, in the order of their accounts in its JSON.
+func (s *status) each(visit func(*status)) {
+	if s == nil {
+		return
+	}
+	s.Reblog.each(visit)
+	if visit(s); s.Quote != nil {
+		s.Quote.QuotedStatus.each(visit)
+	}
 }
 
 type mention struct {
@@ -150,18 +163,23 @@ func appendPeople(ids []string, p *social.Post) []string {
 	return appendPeople(appendPeople(append(ids, p.Author), p.Reposted), p.Quoted)
 }
 
-// renderStatus must depend only on what encodeStatus compares.
 func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
+	s := c.renderWithoutAccounts(p, people)
+	s.each(func(s *status) { s.Account = c.renderAccount(people[s.author]) })
+	return s
+}
+
+// renderWithoutAccounts must depend only on what encodeStatus compares.
+func (c *call) renderWithoutAccounts(p *social.Post, people map[string]person) *status {
 	if p == nil || people[p.Author].user.ID == "" {
 		return nil
 	}
-	author := c.renderAccount(people[p.Author])
 	uri, url := c.locate(p, people[p.Author].user)
 	s := &status{
 		ID: p.ID, CreatedAt: p.CreatedAt, EditedAt: p.EditedAt, InReplyToID: nullable(p.ReplyTo), InReplyToAccountID: nullable(p.ReplyToAuthor),
 		Sensitive: p.Sensitive || p.ContentWarning != "", SpoilerText: p.ContentWarning, Visibility: visibilityName(p.Visibility), Language: languageCode(p.Language),
 		URI: uri, URL: url, LocalOnly: p.LocalOnly,
-		Pinned: p.Pinned && p.Author == c.who.User, Content: c.html(people).Content(p.Text, p.HTML, p.Entities), Account: author,
+		Pinned: p.Pinned && p.Author == c.who.User, Content: c.html(people).Content(p.Text, p.HTML, p.Entities), author: p.Author,
 		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: c.renderPoll(p), QuoteApproval: c.approvalOf(p),
 	}
 	s.Card = c.card(p.Card)
@@ -178,7 +196,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 		// Counts are updated later by fan-out, but must not contradict what the viewer just did.
 		s.FavouritesCount, s.ReblogsCount = max(s.FavouritesCount, recount(0, false, v.Liked)), max(s.ReblogsCount, recount(0, false, v.Reposted))
 	}
-	if quoted := c.renderStatus(p.Quoted, people); quoted != nil {
+	if quoted := c.renderWithoutAccounts(p.Quoted, people); quoted != nil {
 		s.Quote = &quote{State: "accepted", QuotedStatus: quoted}
 		if p.AwaitsQuoteApproval() {
 			s.Quote = &quote{State: "pending"}
@@ -190,7 +208,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 		s.Quote = &quote{State: string(p.MissingQuote)}
 	}
 	if p.RepostOf != "" {
-		if s.Reblog = c.renderStatus(p.Reposted, people); s.Reblog == nil {
+		if s.Reblog = c.renderWithoutAccounts(p.Reposted, people); s.Reblog == nil {
 			return nil
 		}
 		s.Favourited, s.Reblogged, s.Bookmarked, s.Muted = s.Reblog.Favourited, s.Reblog.Reblogged, s.Reblog.Bookmarked, s.Reblog.Muted

@@ -50,12 +50,12 @@ func (f *Front) getContext(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	above, err := c.statuses(thread.Ancestors)
+	above, err := c.encodeStatuses(thread.Ancestors)
 	if err != nil {
 		return nil, err
 	}
-	below, err := c.statuses(thread.Descendants)
-	return map[string][]*status{"ancestors": above, "descendants": below}, err
+	below, err := c.encodeStatuses(thread.Descendants)
+	return slices.Concat(rawJSON(`{"ancestors":`), above, rawJSON(`,"descendants":`), below, rawJSON("}")), err
 }
 
 // statusEdit is Mastodon's StatusEdit.

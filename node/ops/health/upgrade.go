@@ -30,6 +30,9 @@ func upgradeNote(u apitypes.Upgrade) string {
 	if len(u.WaitingFor) > 0 {
 		note += " Not upgraded, or not answering: " + list(u.WaitingFor) + "."
 	}
+	if len(u.Indexing) > 0 {
+		note += " Still building indexes: " + list(u.Indexing) + "."
+	}
 	if len(u.HeldBy) > 0 {
 		note += " It is held by --hold-upgrade on " + list(u.HeldBy) + ", until you run `grapevine upgrade finalize --secret-file FILE`."
 	} else {

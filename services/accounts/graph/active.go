@@ -11,12 +11,10 @@ import (
 	"grapevine/store"
 )
 
-// Limits on the search for active members: public posts examined, their authors, and followers counted
-// of each.
+// Limits on the search for active members: public posts examined, and their authors.
 const (
-	activePosts     = 300
-	activeMembers   = 40
-	activeFollowers = 1000
+	activePosts   = 300
+	activeMembers = 40
 )
 
 // suggestActive returns up to limit active members as suggestions for a user, without those that
@@ -49,17 +47,13 @@ func (s *Service) active(ctx context.Context) ([]string, error) {
 	if err != nil || len(ids) == 0 {
 		return nil, err
 	}
-	ranges := make([]store.Range, len(ids))
-	for i, id := range ids {
-		ranges[i] = schema.Of(schema.FamilyFollower, id, "", false, activeFollowers)
-	}
-	counts, err := s.rows.CountMany(ctx, ranges)
+	counts, err := s.CountsOf(ctx, ids)
 	if err != nil {
-		return nil, fmt.Errorf("count the followers of active members: %w", err)
+		return nil, err
 	}
 	followers := make(map[string]int, len(ids))
 	for i, id := range ids {
-		followers[id] = counts[i]
+		followers[id] = counts[i].Followers
 	}
 	slices.SortFunc(ids, func(a, b string) int { return cmp.Or(cmp.Compare(followers[b], followers[a]), cmp.Compare(a, b)) })
 	return ids, nil

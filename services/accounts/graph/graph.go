@@ -57,7 +57,7 @@ type Service struct {
 	cache    *memo.Cache // may be nil
 	hidden   *memo.Memo[hiddenSet]
 	followed *memo.Memo[followed]
-	counts   *memo.Memo[counted]
+	counts   *memo.Memo[social.RelationCounts]
 	domains  *memo.Memo[domainSet]
 
 	reachesAll func() bool // may be nil
@@ -72,7 +72,7 @@ func New(cfg Config) *Service {
 	s.hidden = memo.New(cfg.Cache, memo.Func[hiddenSet]{Name: "blocks", Compute: memo.Each(s.readHidden), Size: hiddenSet.size})
 	s.domains = memo.New(cfg.Cache, memo.Func[domainSet]{Name: "domain_blocks", Compute: memo.Each(s.readDomains), Size: domainSet.size})
 	s.followed = memo.New(cfg.Cache, memo.Func[followed]{Name: "follows", Compute: memo.Each(s.readFollowed), Size: followed.size})
-	s.counts = memo.New(cfg.Cache, memo.Func[counted]{Name: "relation_counts", Compute: memo.Each(s.count), Size: counted.size, Tolerates: s.tolerates})
+	s.counts = memo.New(cfg.Cache, memo.Func[social.RelationCounts]{Name: "relation_counts", Compute: s.readCounts, Size: func(social.RelationCounts) int { return 24 }})
 	return s
 }
 

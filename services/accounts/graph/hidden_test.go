@@ -214,12 +214,10 @@ func TestAnAccountWith100000FollowersIsListedAndCountedInBoundedReads(t *testing
 			t.Errorf("%+v, %v, want %+v", got, err, want)
 		}
 	}
-	reads("counting", 5, count)
+	reads("counting", 1, count)
 	f.put(t, schema.Follower(hub, social.NewID(1, now)))
-	reads("counting again", 0, count)
-	now = now.Add(time.Minute)
 	want.Followers++
-	reads("counting a minute later", 5, count)
+	reads("counting again", 1, count)
 	reads("the friends", 5, func() {
 		if got := all(t, s.Friends, hub, 100); !slices.Equal(got, ten) {
 			t.Errorf("friends %v", got)

@@ -28,6 +28,9 @@ func (s *Service) Followers(ctx context.Context, viewer social.Identity, ref str
 // Friends lists the friends of the user that ref names, each once: mutual follows and mutual
 // agreements.
 func (s *Service) Friends(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	if s.rows.UsesIndexes() {
+		return s.of(ctx, viewer, ref, pageReq, relation{families: []store.Family{schema.FamilyFriends}})
+	}
 	return s.of(ctx, viewer, ref, pageReq, friends)
 }
 
@@ -103,8 +106,19 @@ func (s *Service) Familiar(ctx context.Context, who social.Identity, other strin
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
 	r := having(func(_, id string) store.Key { return schema.Follower(other, id) }, schema.FamilyFollowing)
+	counts, err := s.CountsOf(ctx, []string{who.User, other})
+	if err != nil {
+		return social.Page[social.User]{}, err
+	}
+	scanned := who.User
+	if counts[1].Followers < counts[0].Following {
+		scanned, r = other, having(func(_, id string) store.Key { return schema.Following(who.User, id) }, schema.FamilyFollower)
+	}
 	r.omits = func(u social.User) bool { return u.PrivateFollows && other != who.User }
-	return s.private(ctx, who, who.User, pageReq, r)
+	if _, err := s.own(ctx, who, who.User); err != nil {
+		return social.Page[social.User]{}, err
+	}
+	return s.list(ctx, scanned, pageReq, r)
 }
 
 // relation selects accounts that are related to a user. Candidates come from the user's rows in

@@ -44,7 +44,7 @@ func (s resolved) assemble(names map[string]string, counts *counted, marks *soci
 		a.quoted = resolved{view: s.quoted}.assemble(names, nil, nil)
 	}
 	if a.hasCounts = counts != nil; a.hasCounts {
-		a.counts = counts.PostCounts
+		a.counts = counts.PostCounts.PostCounts
 	}
 	if a.hasMarks = marks != nil; a.hasMarks {
 		a.marks = *marks

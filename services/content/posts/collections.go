@@ -56,7 +56,7 @@ func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string
 	}
 	pinned := map[string]string{}
 	for _, e := range pins {
-		pinned[schema.Other(e.Key)] = position(e)
+		pinned[schema.Other(e.Key)] = schema.Position(e)
 	}
 	slices.SortStableFunc(page.Items, func(a, b *social.Post) int { return cmp.Compare(pinned[b.ID], pinned[a.ID]) })
 	return page, nil
@@ -110,10 +110,10 @@ func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
 // listed returns a page of the posts referenced by a family's rows under a user or post, newest
 // first.
 func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
-	var polled paging.Polled
-	if family == schema.FamilyAuthorPost {
-		polled = paging.Polled{Watermarks: s.watermarks, Reader: viewer.User, PartitionOf: s.partitionOf}
-	}
+	return s.timelineOf(viewer, family, user, f).Page(ctx, pageReq)
+}
+
+func (s *Service) timelineOf(viewer social.Identity, family store.Family, user string, f social.PostFilter) paging.Timeline[*social.Post] {
 	return paging.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			entries, err := s.rows.Scan(ctx, schema.Of(family, user, after, older, limit))
@@ -126,6 +126,6 @@ func (s *Service) listed(ctx context.Context, viewer social.Identity, family sto
 			return s.Select(ctx, viewer, ids, f)
 		},
 		Hidden: func(shown *social.Post) bool { return shown == nil },
-		Since:  f.Since, Until: f.Until, Polled: polled,
-	}.Page(ctx, pageReq)
+		Since:  f.Since, Until: f.Until,
+	}
 }

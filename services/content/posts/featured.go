@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -76,25 +75,48 @@ func (s *Service) FeaturedTags(ctx context.Context, viewer social.Identity, ref 
 	if err != nil {
 		return nil, err
 	}
-	entries, err := s.featuredRows(ctx, user)
-	if err != nil || len(entries) == 0 {
+	all, err := s.featured.Get(ctx, user)
+	if err != nil || len(all) == 0 {
 		return nil, err
 	}
-	uses, err := s.tagUsesFor(ctx, viewer, user)
-	if err != nil {
+	isHidden, err := s.hidesAuthor(ctx, viewer, user)
+	if all = slices.Clone(all); err != nil {
 		return nil, err
 	}
-	all := make([]social.FeaturedTag, len(entries))
-	for i, e := range entries {
-		tag := schema.Other(e.Key)
-		all[i] = social.FeaturedTag{Tag: tag, Name: schema.TextOf(e.Row, schema.FieldSpelling)}
-		if use, ok := uses[tag]; ok {
-			all[i].Posts, all[i].LastPostAt = use.posts, &use.latest
-		}
+	for i := 0; isHidden && i < len(all); i++ {
+		all[i].Posts, all[i].LastPostAt = 0, nil
 	}
 	slices.SortStableFunc(all, func(a, b social.FeaturedTag) int { return cmp.Compare(b.Posts, a.Posts) })
 	return all, nil
 }
+
+func featuredSize(all []social.FeaturedTag) int { return 160 * len(all) }
+
+func (s *Service) readFeatured(ctx context.Context, user string) ([]social.FeaturedTag, error) {
+	entries, err := s.featuredRows(ctx, user)
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+	all, keys := make([]social.FeaturedTag, len(entries)), make([]store.Key, len(entries))
+	for i, e := range entries {
+		all[i] = social.FeaturedTag{Tag: schema.Other(e.Key), Name: schema.TextOf(e.Row, schema.FieldSpelling)}
+		keys[i] = schema.TagCount(user, all[i].Tag)
+	}
+	counts, err := s.rows.GetMany(ctx, keys)
+	for i := 0; i < len(all) && err == nil; i++ {
+		if all[i].Posts = schema.DecodeTagCount(counts[i]); all[i].Posts > 0 {
+			all[i].LastPostAt = new(time.Time)
+			*all[i].LastPostAt, err = s.latestIn(ctx, user, schema.WithTag(all[i].Tag))
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the uses of the hashtags of %s: %w", user, err)
+	}
+	return all, nil
+}
+
+// maxUsedTags is the number of an account's hashtags from which TagsToFeature chooses.
+const maxUsedTags = 10_000
 
 // TagsToFeature returns up to social.MaxFeaturedTags hashtags that who has used and does not
 // feature, most used first.
@@ -103,71 +125,11 @@ func (s *Service) TagsToFeature(ctx context.Context, who social.Identity) ([]str
 	if err != nil {
 		return nil, err
 	}
-	uses, err := s.tagUses.Get(ctx, who.User)
+	uses, err := s.rows.Scan(ctx, schema.Of(schema.FamilyTagCounts, who.User, "", false, maxUsedTags))
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("list the hashtags of %s: %w", who.User, err)
 	}
-	tags := slices.SortedFunc(maps.Keys(uses), func(a, b string) int { return cmp.Or(cmp.Compare(uses[b].posts, uses[a].posts), cmp.Compare(a, b)) })
-	tags = slices.DeleteFunc(tags, func(tag string) bool { return slices.Contains(featured, tag) })
+	slices.SortStableFunc(uses, func(a, b store.Entry) int { return schema.DecodeTagCount(b.Row) - schema.DecodeTagCount(a.Row) })
+	tags := slices.DeleteFunc(schema.Others(uses), func(tag string) bool { return slices.Contains(featured, tag) })
 	return tags[:min(len(tags), social.MaxFeaturedTags)], nil
-}
-
-// tagUses describes, by folded hashtag, an author's public and unlisted posts.
-type tagUses map[string]tagUse
-
-type tagUse struct {
-	posts  int
-	latest time.Time
-}
-
-func (u tagUses) size() int { return 128 * len(u) }
-
-// tagUsesFor returns nothing if the author's posts are hidden from the viewer.
-func (s *Service) tagUsesFor(ctx context.Context, viewer social.Identity, author string) (tagUses, error) {
-	withheld, err := s.Withheld(ctx, viewer, []string{author})
-	if err != nil || withheld[author] {
-		return nil, err
-	}
-	if s.relations != nil {
-		if blocked, err := s.relations.Blocked(ctx, viewer.User, []string{author}); err != nil || blocked[author] {
-			return nil, err
-		}
-	}
-	return s.tagUses.Get(ctx, author)
-}
-
-// countTags examines an author's latest maxExamined posts. It reads the posts themselves, because
-// their index rows have neither edits nor the hashtags of unlisted posts.
-func (s *Service) countTags(ctx context.Context, author string) (tagUses, error) {
-	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyAuthorPost, author, "", true, maxExamined))
-	if err != nil {
-		return nil, fmt.Errorf("list posts of %s: %w", author, err)
-	}
-	uses := tagUses{}
-	for ids := range slices.Chunk(schema.Others(entries), social.MaxPage) {
-		keys := make([]store.Key, len(ids))
-		for i, id := range ids {
-			keys[i] = schema.Post(id)
-		}
-		rows, err := s.rows.GetMany(ctx, keys)
-		if err != nil {
-			return nil, fmt.Errorf("read posts of %s: %w", author, err)
-		}
-		for i, row := range rows {
-			if !row.Exists() {
-				continue
-			}
-			p, err := schema.DecodePost(ids[i], row)
-			if err != nil {
-				return nil, err
-			}
-			if !p.Visibility.Open() {
-				continue
-			}
-			for _, tag := range p.Tags {
-				uses[tag] = tagUse{posts: uses[tag].posts + 1, latest: cmp.Or(uses[tag].latest, p.CreatedAt)}
-			}
-		}
-	}
-	return uses, nil
 }

@@ -135,9 +135,7 @@ func TestRepostShowsOriginalAndDisappearsWithIt(t *testing.T) {
 	wantKind(t, "a repost without original", err, social.NotFound, "")
 }
 
-// TestOnlyLargeCountsMayBeStale: a small count is recomputed after each
-// change, a large one is not.
-func TestOnlyLargeCountsMayBeStale(t *testing.T) {
+func TestLargeCountsAreCurrent(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
@@ -161,14 +159,7 @@ func TestOnlyLargeCountsMayBeStale(t *testing.T) {
 	like(1000, 1001)
 	want(1001)
 	like(1001, 1005)
-	want(1001) // still the old count
-	f.at.Add((5 * time.Second).Milliseconds())
 	want(1005)
-	like(1005, 1006)
-	quorum := store.WithRequest(t.Context(), &store.Request{Consistency: store.Quorum})
-	if got, err := f.View(quorum, f.bob, p.ID); err != nil || got.Counts.Likes != 1006 {
-		t.Errorf("a quorum read finds %+v, %v", got, err)
-	}
 }
 
 // This node is not notified of changes in those partitions.

@@ -172,13 +172,7 @@ func (s *Service) checkPollEdit(ctx context.Context, p social.Post, patch social
 	return nil
 }
 
-// result is the tally of a poll. It is cached like the counts of a post.
-type result struct {
-	schema.Tally
-	at time.Time
-}
-
-func (r result) size() int { return 160 * (1 + len(r.Revisions)) }
+func tallySize(t schema.Tally) int { return 160 * (1 + len(t.Revisions)) }
 
 // addPolls sets the current state of the posts' polls for the viewer.
 func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []resolved) error {
@@ -210,12 +204,10 @@ func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []r
 	return err
 }
 
-func (s *Service) countVotes(ctx context.Context, post string) (result, error) {
-	at := s.now()
-	tally, err := schema.CountVotes(post, func(r store.Range) ([]store.Entry, error) { return s.rows.Scan(ctx, r) })
-	return result{tally, at}, err
-}
-
-func (s *Service) toleratesResult(ctx context.Context, r result, _ bool) bool {
-	return r.Voters > countSmall && store.RequestOf(ctx).AllowsStale() && s.now().Sub(r.at) < countAge
+func (s *Service) readTally(ctx context.Context, post string) (schema.Tally, error) {
+	found, err := s.rows.Scan(ctx, schema.VoteCounts(post))
+	if err != nil {
+		return schema.Tally{}, fmt.Errorf("read the votes of post %s: %w", post, err)
+	}
+	return schema.DecodeTally(found), nil
 }

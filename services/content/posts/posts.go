@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"time"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
@@ -69,14 +70,13 @@ type Service struct {
 	prefetcher   store.Prefetcher
 	cache        *memo.Cache
 
-	views   *memo.Memo[*view]
-	authors *memo.Memo[account]
-	tagUses *memo.Memo[tagUses]
-	counts  *memo.Memo[counted]
-	quotes  *memo.Memo[counted]
-	members *memo.Memo[byMembers]
-	results *memo.Memo[result]
-	filters *memo.Memo[viewerFilters]
+	views    *memo.Memo[*view]
+	authors  *memo.Memo[account]
+	featured *memo.Memo[[]social.FeaturedTag]
+	counts   *memo.Memo[counted]
+	totals   *memo.Memo[Totals]
+	results  *memo.Memo[schema.Tally]
+	filters  *memo.Memo[viewerFilters]
 }
 
 // New returns a Service.
@@ -91,11 +91,10 @@ func New(cfg Config) *Service {
 	}
 	s.views = memo.New(cfg.Cache, memo.Func[*view]{Name: "posts", Compute: s.readViews, Size: (*view).size})
 	s.authors = memo.New(cfg.Cache, memo.Func[account]{Name: "authors", Compute: s.readAccounts, Size: account.size})
-	s.tagUses = memo.New(cfg.Cache, memo.Func[tagUses]{Name: "hashtag_uses", Compute: memo.Each(s.countTags), Size: tagUses.size})
-	s.counts = memo.New(cfg.Cache, memo.Func[counted]{Name: "post_counts", Compute: s.count, Size: counted.size, Tolerates: s.toleratesCounts})
-	s.quotes = memo.New(cfg.Cache, memo.Func[counted]{Name: "quote_counts", Compute: s.countQuotes, Size: counted.size, Tolerates: s.toleratesCounts})
-	s.members = memo.New(cfg.Cache, memo.Func[byMembers]{Name: "member_counts", Compute: s.countMembers, Size: byMembers.size})
-	s.results = memo.New(cfg.Cache, memo.Func[result]{Name: "polls", Compute: memo.Each(s.countVotes), Size: result.size, Tolerates: s.toleratesResult})
+	s.featured = memo.New(cfg.Cache, memo.Func[[]social.FeaturedTag]{Name: "hashtag_uses", Compute: memo.Each(s.readFeatured), Size: featuredSize})
+	s.counts = memo.New(cfg.Cache, memo.Func[counted]{Name: "post_counts", Compute: s.readCounts, Size: counted.size, Tolerates: s.toleratesCounts})
+	s.totals = memo.New(cfg.Cache, memo.Func[Totals]{Name: "account_counts", Compute: s.readTotals, Size: Totals.size})
+	s.results = memo.New(cfg.Cache, memo.Func[schema.Tally]{Name: "polls", Compute: memo.Each(s.readTally), Size: tallySize})
 	s.filters = memo.New(cfg.Cache, memo.Func[viewerFilters]{Name: "filters", Compute: memo.Each(s.readFilters), Size: viewerFilters.size})
 	return s
 }

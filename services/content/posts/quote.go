@@ -109,49 +109,14 @@ func (s *Service) RevokeQuote(ctx context.Context, who social.Identity, id, quot
 	return s.DetachQuote(ctx, quote, id)
 }
 
-// addQuotes completes the counts and the viewer's marks of the visible posts in seen. Either may be
-// nil. It reads nothing for a post that was never quoted and has no quote policy.
-func (s *Service) addQuotes(ctx context.Context, viewer social.Identity, seen []resolved, counts []counted, marks []social.PostViewer) (err error) {
-	var quoted []string
-	var totals []*int
-	next := 0
+// markDeniedQuotes completes the viewer's marks of the visible posts in seen, which may be nil. It reads nothing
+// for a post without a quote policy.
+func (s *Service) markDeniedQuotes(ctx context.Context, viewer social.Identity, seen []resolved, marks []social.PostViewer) (err error) {
 	for _, v := range seen {
-		if v.view == nil {
-			continue
+		if v.view != nil && len(marks) > 0 && err == nil {
+			marks[0].QuoteDenied, err = s.quoteDenied(ctx, viewer, &v.subject().post)
+			marks = marks[1:]
 		}
-		subject := v.subject()
-		if subject.hasQuotes && counts != nil {
-			quoted, totals = append(quoted, subject.post.ID), append(totals, &counts[next].Quotes)
-		}
-		if marks != nil {
-			if marks[next].QuoteDenied, err = s.quoteDenied(ctx, viewer, &subject.post); err != nil {
-				return err
-			}
-		}
-		next++
-	}
-	if len(quoted) == 0 {
-		return nil
-	}
-	found, err := s.quotes.GetMany(ctx, quoted)
-	for i, c := range found {
-		*totals[i] = c.Quotes
 	}
 	return err
-}
-
-func (s *Service) countQuotes(ctx context.Context, posts []string) ([]counted, error) {
-	ranges, now := make([]store.Range, len(posts)), s.now()
-	for i, id := range posts {
-		ranges[i] = schema.Of(schema.FamilyCountedQuote, id, "", false, social.MaxCount)
-	}
-	counts, err := s.rows.CountMany(ctx, ranges)
-	if err != nil {
-		return nil, fmt.Errorf("count quotes of %d posts: %w", len(posts), err)
-	}
-	all := make([]counted, len(posts))
-	for i, n := range counts {
-		all[i].Quotes, all[i].at = n, now
-	}
-	return all, nil
 }

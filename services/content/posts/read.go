@@ -65,7 +65,7 @@ func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref stri
 		return none, err
 	}
 	f.Context = social.InAccount
-	return s.listed(ctx, viewer, schema.FamilyAuthorPost, author, f, pageReq)
+	return s.pageBy(ctx, viewer, author, f, pageReq)
 }
 
 // resolveOne returns a post as the viewer sees it, or NotFound.

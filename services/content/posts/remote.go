@@ -111,8 +111,8 @@ func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error
 func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, error) {
 	defer s.watermarks.Begin(watermark.Writing).End()
 	p, now := r.Post, s.now()
-	if other, err := s.ByURI(ctx, p.Origin.URI); social.KindOf(err) != social.NotFound && other.Author != p.Author {
-		return p, cmp.Or(err, error(social.Errorf(social.Forbidden, "the post belongs to another account")))
+	if err := s.checkUnclaimed(ctx, p); err != nil {
+		return p, err
 	}
 	if p.CreatedAt.Unix() <= 0 || p.CreatedAt.After(now.Add(clockSlack)) {
 		p.CreatedAt = now
@@ -153,8 +153,19 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 	if _, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(ms, r.fileMutations(p.ID)...)}); err != nil { // it claims the URI
 		return p, fmt.Errorf("write post %s: %w", p.ID, err)
 	}
-	_, _ = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.IndexAlias(schema.PostAlias(p).Key)}}) // otherwise fan-out writes it
+	_, _ = s.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{schema.IndexAlias(schema.PostAlias(p).Key)}}) // otherwise fan-out's review writes it
 	return p, nil
+}
+
+// checkUnclaimed fails if another account has a post with the same URI.
+func (s *Service) checkUnclaimed(ctx context.Context, p social.Post) error {
+	if claims, err := txn.ScanSerial(ctx, s.rows, schema.AliasesOf(p.Origin.URI, 1)); err != nil || len(claims) == 0 {
+		return err
+	}
+	if other, err := s.ByURI(ctx, p.Origin.URI); social.KindOf(err) != social.NotFound && other.Author != p.Author {
+		return cmp.Or(err, error(social.Errorf(social.Forbidden, "the post belongs to another account")))
+	}
+	return nil
 }
 
 // setID gives the post an id, and its files ids that follow from it. The sides of a split may store a post

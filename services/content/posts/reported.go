@@ -23,14 +23,14 @@ type Reported struct {
 }
 
 // next returns the totals of a post after a report.
-func (r Reported) next(t schema.PostTotals, members byMembers) schema.PostTotals {
-	t.Likes, t.Reposts, t.Replies = t.Likes.Next(r.Likes, members.likes), t.Reposts.Next(r.Reposts, members.reposts), *cmp.Or(r.Replies, &t.Replies)
+func (r Reported) next(t schema.PostTotals, here counted) schema.PostTotals {
+	t.Likes, t.Reposts, t.Replies = t.Likes.Next(r.Likes, here.MembersLikes), t.Reposts.Next(r.Reposts, here.MembersReposts), *cmp.Or(r.Replies, &t.Replies)
 	return t
 }
 
 // firstTotals returns the field with the totals of a new post, if it has any.
 func (r RemotePost) firstTotals() []store.FieldValue {
-	t := r.Reported.next(schema.PostTotals{}, byMembers{})
+	t := r.Reported.next(schema.PostTotals{}, counted{})
 	if r.Poll != nil {
 		t.Poll = schema.Tally{}.Included(*r.Poll)
 	}
@@ -49,15 +49,15 @@ func (s *Service) changedTotals(ctx, tx context.Context, stored social.Post, r R
 	}
 	old := schema.TotalsOf[schema.PostTotals](rows[0])
 	next := old
-	if !r.Reported.AreFirst && r.Reported.next(old, byMembers{}) != old {
-		members, err := consistency.Latest(ctx, func(ctx context.Context) ([]byMembers, error) { return s.countMembers(ctx, []string{stored.ID}) })
+	if !r.Reported.AreFirst && r.Reported.next(old, counted{}) != old {
+		here, err := consistency.Latest(ctx, func(ctx context.Context) ([]counted, error) { return s.readCounts(ctx, []string{stored.ID}) })
 		if err != nil {
 			return nil, err
 		}
-		next = r.Reported.next(old, members[0])
+		next = r.Reported.next(old, here[0])
 	}
 	if r.Poll != nil && slices.ContainsFunc(fields, func(f store.FieldValue) bool { return f.ID == schema.FieldPoll }) {
-		votes, err := consistency.Latest(ctx, func(ctx context.Context) (result, error) { return s.countVotes(ctx, stored.ID) })
+		votes, err := consistency.Latest(ctx, func(ctx context.Context) (schema.Tally, error) { return s.readTally(ctx, stored.ID) })
 		if err != nil {
 			return nil, err
 		}
@@ -69,64 +69,10 @@ func (s *Service) changedTotals(ctx, tx context.Context, stored social.Post, r R
 	return []store.FieldValue{schema.TotalsField(next)}, nil
 }
 
-// byMembers counts the likes and reposts of members alone.
-type byMembers struct{ likes, reposts int }
-
-func (byMembers) size() int { return 16 }
-
-func (s *Service) countMembers(ctx context.Context, posts []string) ([]byMembers, error) {
-	var ranges []store.Range
-	for _, id := range posts {
-		ranges = append(ranges, schema.Members(schema.FamilyLike, id), schema.Members(schema.FamilyRepost, id))
+// withReported raises the counts of a remote post to its totals. Either may be nil.
+func withReported(c *counted, t *schema.PostTotals) *counted {
+	if c != nil && t != nil {
+		c.Likes, c.Reposts, c.Replies = max(c.Likes, t.Likes.Now(c.MembersLikes)), max(c.Reposts, t.Reposts.Now(c.MembersReposts)), max(c.Replies, t.Replies)
 	}
-	counts, err := s.rows.CountMany(ctx, ranges)
-	if err != nil {
-		return nil, fmt.Errorf("count members' interactions with %d posts: %w", len(posts), err)
-	}
-	all := make([]byMembers, len(posts))
-	for i := range all {
-		all[i] = byMembers{counts[2*i], counts[2*i+1]}
-	}
-	return all, nil
-}
-
-// addReported raises the counts of remote posts to their totals. It reads only for those that somebody here has
-// liked or reposted.
-func (s *Service) addReported(ctx context.Context, seen []resolved, counts []counted) error {
-	if counts == nil {
-		return nil
-	}
-	var marked []string
-	each := func(visit func(*view, *counted)) {
-		next := 0
-		for _, v := range seen {
-			if v.view == nil {
-				continue
-			}
-			if next++; v.subject().totals != nil {
-				visit(v.subject(), &counts[next-1])
-			}
-		}
-	}
-	each(func(v *view, c *counted) {
-		if c.Likes+c.Reposts > 0 {
-			marked = append(marked, v.post.ID)
-		}
-	})
-	var found []byMembers
-	if len(marked) > 0 {
-		var err error
-		if found, err = optional(s.members.GetMany(ctx, marked)); err != nil {
-			return err
-		}
-	}
-	each(func(v *view, c *counted) {
-		var members byMembers
-		if c.Likes+c.Reposts > 0 && len(found) > 0 {
-			members, found = found[0], found[1:]
-		}
-		c.Likes, c.Reposts = max(c.Likes, v.totals.Likes.Now(members.likes)), max(c.Reposts, v.totals.Reposts.Now(members.reposts))
-		c.Replies = max(c.Replies, v.totals.Replies)
-	})
-	return nil
+	return c
 }

@@ -180,10 +180,7 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 	if err != nil {
 		return nil, err
 	}
-	if err := s.addQuotes(ctx, viewer, seen, counts, marks); err != nil && !errors.Is(err, store.ErrUnavailable) {
-		return nil, err
-	}
-	if err := s.addReported(ctx, seen, counts); err != nil {
+	if err := s.markDeniedQuotes(ctx, viewer, seen, marks); err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return nil, err
 	}
 	if err := s.addPolls(ctx, viewer, seen); err != nil {
@@ -199,7 +196,7 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 	shown, next := make([]*social.Post, len(seen)), 0
 	for i, v := range seen {
 		if v.view != nil {
-			shown[i] = v.assemble(names, at(counts, next), at(marks, next))
+			shown[i] = v.assemble(names, withReported(at(counts, next), v.subject().totals), at(marks, next))
 			next++
 		}
 	}

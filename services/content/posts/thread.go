@@ -16,7 +16,7 @@ const (
 	maxAncestors   = 40
 	maxDepth       = 20  // of descendants; deeper ones are found through the thread of a reply
 	maxDescendants = 500 // examined for one page
-	threadChunk    = 40  // replies read at once
+	threadChunk    = 40  // replies read at once, at least
 	// maxWhole replaces the first three in WholeThread.
 	maxWhole = 1000
 )

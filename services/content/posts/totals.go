@@ -17,52 +17,69 @@ type Totals struct {
 	Latest    time.Time // of the newest open one; zero if there is none
 
 	Reported int // by the server of a remote account
-	// IsPending is set for a remote account that is so new that its server's numbers are still to come.
-	IsPending bool
 }
 
 // Shown returns the number on the account's profile.
 func (t Totals) Shown() int { return max(t.Open, t.Reported) }
 
-// reportTime is the time within which the numbers of a new remote account are usually fetched.
-const reportTime = 30 * time.Second
+func (Totals) size() int { return 48 }
 
-// maxExamined is the maximum number of posts whose visibility Totals reads. Older ones, up to
-// social.MaxCount, are counted by their owner, and are all treated as open.
-const maxExamined = 1000
+// Totals returns the totals of an author, given by id.
+func (s *Service) Totals(ctx context.Context, author string) (Totals, error) {
+	return s.totals.Get(ctx, author)
+}
 
-// Totals returns the totals of an author, given by id. It is not cached.
-func (s *Service) Totals(ctx context.Context, author string) (t Totals, _ error) {
-	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyAuthorPost, author, "", true, maxExamined))
-	if err == nil && len(entries) == maxExamined {
-		t.Open, err = s.rows.Count(ctx, schema.Of(schema.FamilyAuthorPost, author, schema.Other(entries[maxExamined-1].Key), true, social.MaxCount))
+// TotalsOf is Totals for several authors.
+func (s *Service) TotalsOf(ctx context.Context, authors []string) ([]Totals, error) {
+	return s.totals.GetMany(ctx, authors)
+}
+
+func (s *Service) readTotals(ctx context.Context, authors []string) ([]Totals, error) {
+	var keys []store.Key
+	var lists []store.Range
+	var reads [][]store.Read
+	for _, id := range authors {
+		counts, newest := schema.CountsOfAccount(id), schema.Of(schema.FamilyAuthorPost, id, "", true, 1)
+		keys, lists = append(keys, counts, schema.User(id)), append(lists, newest)
+		reads = append(reads, []store.Read{store.RowRead(counts), store.RangeRead(newest)})
+	}
+	if s.prefetcher != nil {
+		s.prefetcher.Prefetch(ctx, reads...)
+	}
+	rows, err := s.rows.GetMany(ctx, keys)
+	var newest [][]store.Entry
+	if err == nil {
+		newest, err = s.rows.ScanMany(ctx, lists...)
+	}
+	all := make([]Totals, len(authors))
+	for i := 0; i < len(all) && err == nil; i++ {
+		counts := schema.DecodeAccountCounts(rows[2*i])
+		all[i] = Totals{counts.OpenPosts, counts.FollowersPosts, latestOpen(newest[i]), schema.TotalsOf[schema.AccountTotals](rows[2*i+1]).Posts}
+		if all[i].Open > 0 && all[i].Latest.IsZero() {
+			all[i].Latest, err = s.latestIn(ctx, authors[i], allTopics...)
+		}
 	}
 	if err != nil {
-		return Totals{}, fmt.Errorf("count posts of %s: %w", author, err)
+		return nil, fmt.Errorf("read the totals of %d accounts: %w", len(authors), err)
 	}
-	for _, e := range entries {
-		if schema.IsGone(e.Row) {
-			continue
-		}
-		switch audience, err := schema.DecodeAudience(e.Row); {
-		case err != nil:
-			return Totals{}, err
-		case audience.Visibility == social.Followers:
-			t.Followers++
-		case audience.Visibility.Open():
-			if t.Open++; t.Latest.IsZero() {
-				t.Latest = social.TimeOf(schema.Other(e.Key))
-			}
+	return all, nil
+}
+
+// latestOpen returns the time of the first of some author post rows if it is open, as it usually is.
+func latestOpen(listed []store.Entry) (at time.Time) {
+	if len(listed) > 0 && !schema.IsGone(listed[0].Row) {
+		if audience, _ := schema.DecodeAudience(listed[0].Row); audience.Visibility.Open() {
+			at = social.TimeOf(schema.Other(listed[0].Key))
 		}
 	}
-	if !social.IsRemote(author) {
-		return t, nil
+	return at
+}
+
+// latestIn returns the time of an author's newest open post with one of some topics, or the zero time.
+func (s *Service) latestIn(ctx context.Context, author string, topics ...schema.Topic) (time.Time, error) {
+	ids, err := s.scanLists(ctx, author, listsFor(topics, schema.ForAll, schema.ForLocals), "", true, 1)
+	if len(ids) == 0 {
+		return time.Time{}, err
 	}
-	rows, err := s.rows.GetMany(ctx, []store.Key{schema.User(author)})
-	if err != nil {
-		return Totals{}, fmt.Errorf("read the totals of %s: %w", author, err)
-	}
-	t.Reported = schema.TotalsOf[schema.AccountTotals](rows[0]).Posts
-	t.IsPending = !schema.IsSet(rows[0], schema.FieldTotals) && s.now().Sub(schema.FirstSeen(rows[0])) < reportTime
-	return t, nil
+	return social.TimeOf(ids[0]), nil
 }

@@ -14,10 +14,8 @@ import (
 type view struct {
 	post   social.Post
 	slot   store.Slot
-	thread string // of a reply, if its row records it
-	// hasQuotes says that the post may have quotes to count.
-	hasQuotes bool
-	totals    *schema.PostTotals // of a remote post, if its server has reported any
+	thread string             // of a reply, if its row records it
+	totals *schema.PostTotals // of a remote post, if its server has reported any
 	// The forms in which the post was last shown, on its own and inside a quote. Most viewers see the same.
 	last, lastQuoted atomic.Pointer[shownPost]
 }
@@ -78,7 +76,7 @@ func (s *Service) readViews(ctx context.Context, ids []string) ([]*view, error) 
 		if err != nil {
 			return nil, err
 		}
-		views[places[i]] = &view{post: p, slot: keys[i].Slot, thread: schema.TextOf(row, schema.FieldThread), hasQuotes: schema.IsSet(row, schema.FieldHasQuotes)}
+		views[places[i]] = &view{post: p, slot: keys[i].Slot, thread: schema.TextOf(row, schema.FieldThread)}
 		if p.Origin != nil && schema.IsSet(row, schema.FieldTotals) {
 			views[places[i]].totals = new(schema.TotalsOf[schema.PostTotals](row))
 		}
@@ -89,7 +87,7 @@ func (s *Service) readViews(ctx context.Context, ids []string) ([]*view, error) 
 // slotAccounts is more accounts than a slot usually has.
 const slotAccounts = 32
 
-// prefetch fetches posts that other nodes own, together with their counts and authors, which are in
+// prefetch fetches posts that other nodes own, together with their counts, authors and Totals, which are in
 // the same slots.
 func (s *Service) prefetch(ctx context.Context, posts []store.Key) {
 	if s.prefetcher == nil {
@@ -97,10 +95,12 @@ func (s *Service) prefetch(ctx context.Context, posts []store.Key) {
 	}
 	lists := make([][]store.Read, len(posts))
 	for i, k := range posts {
-		lists[i] = append(make([]store.Read, 0, 2+len(countedKinds)),
-			store.RowRead(k), store.RangeRead(store.Range{Slot: k.Slot, Family: schema.FamilyUser, Limit: slotAccounts}))
-		for _, family := range countedKinds {
-			lists[i] = append(lists[i], store.CountRead(schema.Of(family, k.Sort, "", false, social.MaxCount)))
+		inSlot := func(f store.Family, limit int) store.Read {
+			return store.RangeRead(store.Range{Slot: k.Slot, Family: f, Reverse: true, Limit: limit})
+		}
+		lists[i] = []store.Read{
+			store.RowRead(k), store.RangeRead(schema.CountsOfPost(k.Sort)),
+			inSlot(schema.FamilyUser, slotAccounts), inSlot(schema.FamilyAccountCounts, slotAccounts), inSlot(schema.FamilyAuthorPost, 1),
 		}
 	}
 	s.prefetcher.Prefetch(ctx, lists...)

@@ -63,7 +63,7 @@ func (w *walk) under(ctx context.Context, parent string, from []string) (stopped
 		if stopped, err := w.through(ctx, ids); stopped || err != nil {
 			return stopped, err
 		}
-		if len(ids) < threadChunk {
+		if len(ids) < w.chunk() {
 			return false, nil
 		}
 		after = ids[len(ids)-1]
@@ -112,8 +112,11 @@ func (w *walk) into(ctx context.Context, id string, v resolved, from []string) (
 	return stopped, err
 }
 
+// chunk returns how many replies are read at once.
+func (w *walk) chunk() int { return max(threadChunk, w.limit/4+1) }
+
 func (w *walk) replies(ctx context.Context, parent, after string) ([]string, error) {
-	entries, err := w.rows.Scan(ctx, schema.Of(schema.FamilyReply, parent, after, false, threadChunk))
+	entries, err := w.rows.Scan(ctx, schema.Of(schema.FamilyReply, parent, after, false, w.chunk()))
 	if err != nil {
 		return nil, fmt.Errorf("read replies to post %s: %w", parent, err)
 	}
@@ -158,7 +161,7 @@ func (w *walk) branches(ctx context.Context, ids []string) (map[string]bool, err
 	counts, err := optional(w.counts.GetMany(ctx, ids))
 	branches := map[string]bool{}
 	for i, id := range ids {
-		branches[id] = i >= len(counts) || counts[i].Replies+counts[i].hidden > 0
+		branches[id] = i >= len(counts) || counts[i].AllReplies > 0
 	}
 	return branches, err
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // A quote has a row under the post that it quotes, and a second one if anyone may read it. The second
-// rows are the post's count. Pages read that count only for posts with schema.FieldHasQuotes.
+// rows are the post's count. The previous release reads that count only for posts with schema.FieldHasQuotes.
 
 // quoteRows returns the mutations that make both rows match a quoting post, given its author post row.
 func (d *derivation) quoteRows(author, id string, row crdt.Row, listed bool) (quote, counted store.Mutation, err error) {

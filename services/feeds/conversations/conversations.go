@@ -6,6 +6,7 @@
 package conversations
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,8 +59,8 @@ type conversation = social.Conversation[*social.Post]
 // unmuted excludes posts by accounts that the viewer mutes, as in timelines.
 var unmuted = social.PostFilter{Unmuted: true, Context: social.InThread}
 
-// List lists the user's conversations, those with the newest posts first. It considers only the
-// user's newest social.MaxDirect direct posts.
+// List lists the user's conversations, those with the newest posts first. It reads at most
+// social.MaxDirect direct posts.
 func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[conversation], error) {
 	page := social.Page[conversation]{Items: []conversation{}}
 	if who.Anonymous() {
@@ -82,13 +83,18 @@ func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.
 		if err != nil {
 			return page, err
 		}
+		known := len(found.seen)
 		if err := found.add(ctx, rows, pageReq.Cursor); err != nil {
 			return page, err
 		}
 		if len(rows) < chunk {
 			break
 		}
-		after = rows[len(rows)-1].id
+		if after = rows[len(rows)-1].id; len(found.seen) == known && !found.hasTooMany && s.rows.UsesIndexes() {
+			if after, err = found.skip(ctx, after); err != nil {
+				return page, err
+			}
+		}
 	}
 	if len(found.last) > pageReq.Limit {
 		found.last = found.last[:pageReq.Limit]
@@ -97,6 +103,9 @@ func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.
 	page.Items, err = s.render(ctx, who, found.last)
 	return page, err
 }
+
+// maxSkipped is the number of conversations from which asking each for its next post costs more than reading on.
+const maxSkipped = 1000
 
 // chunk is how many rows are read at once.
 const chunk = 100
@@ -128,10 +137,45 @@ func (s *Service) scan(ctx context.Context, who social.Identity, after string, o
 // latest gathers the last visible post of each conversation.
 type latest struct {
 	*Service
-	who      social.Identity
-	seen     map[string]bool // the conversations whose last post was found
-	last     []entry         // those older than the cursor
-	examined int
+	who        social.Identity
+	seen       map[string]bool // the conversations whose last post was found
+	last       []entry         // those older than the cursor
+	examined   int
+	hasTooMany bool              // conversations for skip
+	heads      map[string]string // for skip: the newest post of each conversation that was still to come, or ""
+}
+
+// skip returns the position from which the next post is of a conversation that was not found yet, so that one long
+// conversation does not hide the others.
+func (l *latest) skip(ctx context.Context, after string) (string, error) {
+	if l.heads == nil {
+		all, err := l.rows.Scan(ctx, schema.Conversations(l.who.User, maxSkipped))
+		if l.hasTooMany = len(all) == maxSkipped; err != nil || l.hasTooMany {
+			return after, err
+		}
+		l.heads = map[string]string{}
+		for _, id := range schema.Lasts(all) {
+			l.heads[id] = after
+		}
+	}
+	var passed []string
+	var ranges []store.Range
+	for id, head := range l.heads {
+		if l.seen[id] {
+			delete(l.heads, id)
+		} else if head >= after {
+			passed, ranges = append(passed, id), append(ranges, schema.Sublist(schema.FamilyConversationPosts, l.who.User, id, after, true, 1))
+		}
+	}
+	found, err := l.rows.ScanMany(ctx, ranges...)
+	for i := 0; i < len(found) && err == nil; i++ {
+		l.heads[passed[i]] = cmp.Or(schema.Lasts(found[i])...)
+	}
+	next := ""
+	for _, head := range l.heads {
+		next = max(next, head)
+	}
+	return next + "0", err // just above it
 }
 
 // add processes more posts, newest first.
@@ -241,23 +285,11 @@ func (s *Service) Posts(ctx context.Context, who social.Identity, id string, pag
 
 // within returns up to limit posts of a conversation, starting after the given post.
 func (s *Service) within(ctx context.Context, who social.Identity, id, after string, older bool, limit int) ([]string, error) {
-	var ids []string
-	for examined := 0; examined < social.MaxDirect; examined += chunk {
-		rows, err := s.scan(ctx, who, after, older, chunk)
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range rows {
-			if e.Conversation == id && len(ids) < limit {
-				ids = append(ids, e.id)
-			}
-		}
-		if len(ids) == limit || len(rows) < chunk {
-			break
-		}
-		after = rows[len(rows)-1].id
+	entries, err := s.rows.Scan(ctx, schema.Sublist(schema.FamilyConversationPosts, who.User, id, after, older, limit))
+	if err != nil {
+		return nil, fmt.Errorf("read a conversation of %s: %w", who.User, err)
 	}
-	return ids, nil
+	return schema.Lasts(entries), nil
 }
 
 // Read marks one of the user's conversations as read up to a post, on all devices; "" means the
@@ -288,6 +320,9 @@ func (s *Service) Read(ctx context.Context, who social.Identity, id, upTo string
 func (s *Service) newest(ctx context.Context, who social.Identity, id string) (string, error) {
 	if who.Anonymous() {
 		return "", anonymous()
+	}
+	if _, ok := social.SlotOf(id); !ok {
+		return "", noConversation(id)
 	}
 	return consistency.Confirm(ctx, func(ctx context.Context) (string, error) {
 		for after := ""; ; {

@@ -31,7 +31,7 @@ func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFi
 	if tags, _ := s.posts.FollowedTags(ctx, who); len(tags) > 0 { // home reports the error
 		depth = watermark.Derived
 	}
-	return s.page(ctx, who, f, pageReq, depth, func(ctx context.Context, u *union) error { return s.home(ctx, who, u) })
+	return s.page(ctx, who, f, pageReq, depth, func(ctx context.Context, u *union) error { return s.home(ctx, who, f, u) })
 }
 
 // Followed returns the accounts that a reader follows. The caller must not modify them.
@@ -47,35 +47,35 @@ func (s *Service) Followed(ctx context.Context, reader string) ([]string, error)
 // follows, newest first. Some may be hidden from the reader.
 func (s *Service) NewestFollowed(ctx context.Context, reader string, limit int) ([]string, error) {
 	u := union{older: true, limit: limit}
-	err := s.byAuthors(ctx, reader, &u)
+	err := s.byAuthors(ctx, s.views, reader, &u)
 	return u.ids, err
 }
 
 // home adds the posts of a home timeline.
-func (s *Service) home(ctx context.Context, who social.Identity, u *union) error {
-	if err := s.byAuthors(ctx, who.User, u); err != nil {
+func (s *Service) home(ctx context.Context, who social.Identity, f social.PostFilter, u *union) error {
+	views := s.views
+	if f.Concise {
+		views = s.conciseViews
+	}
+	if err := s.byAuthors(ctx, views, who.User, u); err != nil {
 		return err
 	}
 	tags, err := s.posts.FollowedTags(ctx, who)
 	if err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return err
 	}
-	lists := make([]store.Range, len(tags))
-	for i, tag := range tags {
-		lists[i] = schema.TaggedWith(tag, u.after, u.older, u.limit)
-	}
-	return s.merge(ctx, u, lists)
+	return s.merge(ctx, u, u.taggedWith(tags))
 }
 
 // byAuthors adds the posts of a reader and of the accounts that the reader follows. The follows and
 // the reader's own posts are read as the request demands. Those of others may come from caches even
 // in a quorum read, which would otherwise ask several nodes about each followed account.
-func (s *Service) byAuthors(ctx context.Context, reader string, u *union) error {
-	v, err := s.views.Get(ctx, reader)
+func (s *Service) byAuthors(ctx context.Context, views *memo.Memo[*view], reader string, u *union) error {
+	v, err := views.Get(ctx, reader)
 	if err != nil {
 		return err
 	}
-	u.reader = reader
+	u.home = v
 	cached := consistency.Brief(ctx)
 	if err := s.byFollowed(cached, v, u); err != nil {
 		return err
@@ -83,18 +83,21 @@ func (s *Service) byAuthors(ctx context.Context, reader string, u *union) error 
 	if r := store.RequestOf(cached); r != store.RequestOf(ctx) && r.Gaps() > 0 {
 		store.RequestOf(ctx).NoteGap()
 	}
-	return s.merge(ctx, u, u.postsBy([]string{reader}))
+	return s.mergeAuthors(ctx, u, []string{reader})
 }
 
 // byFollowed takes what it can from a view, and merges the rest: pages beyond the view, and the authors
 // in partitions whose changes this node is not getting.
 func (s *Service) byFollowed(ctx context.Context, v *view, u *union) error {
+	if u.narrowing.narrowsAny(v.authors) {
+		return s.mergeAuthors(ctx, u, v.authors)
+	}
 	terms := s.versions.Versions(ctx, v.slots)
 	covered, err := s.readView(ctx, v, terms, u)
 	if err != nil {
 		return err
 	}
-	return s.merge(ctx, u, u.postsBy(v.authorsIn(func(group int) bool { return !covered || terms[group] == 0 })))
+	return s.mergeAuthors(ctx, u, v.authorsIn(func(group int) bool { return !covered || terms[group] == 0 }))
 }
 
 // readView brings a view up to date, and extends it if the page continues from its end. If it then covers
@@ -113,7 +116,7 @@ func (s *Service) readView(ctx context.Context, v *view, terms []uint64, u *unio
 	}
 	more := v.below(u.limit)
 	ctx, tracked := memo.Track(ctx)
-	if err := s.merge(ctx, &more, more.postsBy(v.authorsIn(func(group int) bool { return terms[group] != 0 }))); err != nil || !tracked() {
+	if err := s.mergeAuthors(ctx, &more, v.authorsIn(func(group int) bool { return terms[group] != 0 })); err != nil || !tracked() {
 		return false, err // another owner has answered, and may have lacked a post that has already arrived
 	}
 	v.extend(&more, terms)
@@ -134,4 +137,12 @@ func (s *Service) newView(ctx context.Context, reader string) (*view, error) {
 			return viewOf(reader, slices.Clip(authors), s.partitionOf), nil
 		}
 	}
+}
+
+func (s *Service) newConciseView(ctx context.Context, reader string) (*view, error) {
+	v, err := s.newView(ctx, reader)
+	if err == nil {
+		v.answerable = slotsOf(append(v.authors, reader))
+	}
+	return v, err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -16,25 +15,25 @@ import (
 const (
 	// maxConcurrent is the maximum number of goroutines that read lists for one page.
 	maxConcurrent = 16
-	// scansPerGoroutine is how many lists justify another goroutine. Most scans are answered from
-	// memory, faster than a goroutine starts.
-	scansPerGoroutine = 4
+	// readAhead is how many further rows of a list are fetched from another node, which usually saves the next round trip.
+	readAhead = 2 * growth
 	// growth is the factor by which each further scan of a list is longer than the last.
 	growth = 4
 	// pageRows is the maximum number of rows in one scan or write, and of lists that are scanned at once.
 	pageRows = 500
-	// maxSkipped is about the number of rows of one author after which a merge stops skipping the direct posts
-	// to others. They then take up places as hidden entries, which ends the page.
-	maxSkipped = 2000
+	// After about this many rows of one author, a merge stops skipping the direct posts and the replies to others. They then
+	// take up places as hidden entries, until the page narrows the author. Streams need the former, and do not narrow.
+	maxSkipped, maxSkippedReplies = 2000, 100
 )
 
 // union is the first ids of several lists of posts, without duplicates.
 type union struct {
-	after  string // the ids follow this one; "" means from the beginning
-	older  bool   // newest first; otherwise oldest first
-	limit  int
-	reader string // if not empty, it takes only the posts of authors that belong in this home timeline
-	ids    []string
+	after     string // the ids follow this one; "" means from the beginning
+	older     bool   // newest first; otherwise oldest first
+	limit     int
+	home      *view // if not nil, it takes only the posts of authors that belong there
+	narrowing *narrowing
+	ids       []string
 }
 
 // full reports whether the union has as many ids as it can hold.
@@ -46,18 +45,15 @@ func (u *union) precedes(a, b string) bool { return a != b && (a > b) == u.older
 // wantsAfter reports whether an id that follows this one could still be among the first.
 func (u *union) wantsAfter(id string) bool { return !u.full() || u.precedes(id, u.ids[u.limit-1]) }
 
-// add adds the ids of a scan, up to the first that comes too late.
-func (u *union) add(entries []store.Entry) { u.addIf(entries, false) }
-
-// addIf is add. With check, it skips the author post rows that are not for the reader.
-func (u *union) addIf(entries []store.Entry, check bool) {
+// add adds the ids of a scan, up to the first that comes too late. read is how many rows of the list came before.
+func (u *union) add(entries []store.Entry, read int) {
 	u.ids = slices.Grow(u.ids, min(len(entries), u.limit-len(u.ids)))
 	for _, e := range entries {
-		id := schema.Other(e.Key)
+		id := schema.Last(e.Key)
 		if !u.wantsAfter(id) {
 			return
 		}
-		if !check || e.Key.Family != schema.FamilyAuthorPost || schema.ReadersOf(e).Include(u.reader) {
+		if u.home == nil || e.Key.Family != schema.FamilyAuthorPost || u.home.takes(e, read) {
 			u.insert(id)
 		}
 	}
@@ -85,11 +81,11 @@ func (u *union) of(f store.Family, owner string) store.Range {
 	return schema.Of(f, owner, u.after, u.older, u.limit)
 }
 
-// postsBy selects the posts of each author.
-func (u *union) postsBy(authors []string) []store.Range {
-	lists := make([]store.Range, len(authors))
-	for i, author := range authors {
-		lists[i] = u.of(schema.FamilyAuthorPost, author)
+// taggedWith selects the posts with each hashtag.
+func (u *union) taggedWith(tags []string) []store.Range {
+	lists := make([]store.Range, len(tags))
+	for i, tag := range tags {
+		lists[i] = schema.TaggedWith(tag, u.after, u.older, u.limit)
 	}
 	return lists
 }
@@ -117,11 +113,11 @@ func (s *Service) mergeSome(ctx context.Context, u *union, lists []store.Range, 
 			return err
 		}
 		for _, entries := range found {
-			u.addIf(entries, u.reader != "" && read < maxSkipped)
+			u.add(entries, read)
 		}
 		unfinished := lists[:0]
 		for i, list := range lists {
-			if len(found[i]) == rows && u.wantsAfter(schema.Other(found[i][rows-1].Key)) {
+			if len(found[i]) == rows && u.wantsAfter(schema.Last(found[i][rows-1].Key)) {
 				list.After = found[i][rows-1].Key.Sort
 				unfinished = append(unfinished, list)
 			}
@@ -137,25 +133,27 @@ func (s *Service) scanReachable(ctx context.Context, lists []store.Range) ([][]s
 	if s.prefetcher != nil && len(lists) > 1 {
 		reads := make([][]store.Read, len(lists))
 		for i, list := range lists {
-			reads[i] = []store.Read{store.RangeRead(list)}
+			ahead := list
+			ahead.Limit += readAhead
+			reads[i] = []store.Read{store.RangeRead(list), store.RangeRead(ahead)}
 		}
 		s.prefetcher.Prefetch(ctx, reads...)
 	}
-	found := make([][]store.Entry, len(lists))
-	var taken atomic.Int64
-	work := func() (err error) {
-		for i := int(taken.Add(1)) - 1; i < len(lists); i = int(taken.Add(1)) - 1 {
-			if found[i], err = s.scan(ctx, lists[i]); errors.Is(err, store.ErrUnavailable) {
-				memo.Untracked(ctx)
-			} else if err != nil {
+	found, err := s.rows.ScanMany(ctx, lists...)
+	if !errors.Is(err, store.ErrUnavailable) {
+		return found, err
+	}
+	found = make([][]store.Entry, len(lists))
+	var group errgroup.Group
+	group.SetLimit(maxConcurrent)
+	for i, list := range lists {
+		group.Go(func() (err error) {
+			if found[i], err = s.scan(ctx, list); !errors.Is(err, store.ErrUnavailable) {
 				return err
 			}
-		}
-		return nil
+			memo.Untracked(ctx)
+			return nil
+		})
 	}
-	var others errgroup.Group
-	for range min((len(lists)-1)/scansPerGoroutine, maxConcurrent-1) {
-		others.Go(work)
-	}
-	return found, errors.Join(work(), others.Wait())
+	return found, group.Wait()
 }

@@ -93,12 +93,10 @@ type rowCounter struct {
 	rows atomic.Int64
 }
 
-func (c *rowCounter) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
-	entries, err := c.Rows.Scan(ctx, r)
-	if r.Family == schema.FamilyAuthorPost {
-		c.rows.Add(int64(len(entries)))
-	}
-	return entries, err
+func (c *rowCounter) ScanMany(ctx context.Context, rs ...store.Range) ([][]store.Entry, error) {
+	found, err := c.Rows.ScanMany(ctx, rs...)
+	c.rows.Add(int64(len(slices.Concat(found...))))
+	return found, err
 }
 
 func TestMergingReadsOneRowOfAuthorsWhoCannotReachThePage(t *testing.T) {
@@ -117,7 +115,7 @@ func TestMergingReadsOneRowOfAuthorsWhoCannotReachThePage(t *testing.T) {
 	if err != nil || !slices.EqualFunc(p.Items, newestFirst(want)[:limit], func(p *social.Post, id string) bool { return p.ID == id }) {
 		t.Fatalf("%v, %v", p.Items, err)
 	}
-	if n := counter.rows.Load(); n > authors+5*limit {
+	if n := counter.rows.Load(); n < authors || n > authors+5*limit {
 		t.Errorf("a page of %d read %d rows of %d authors", limit, n, authors)
 	}
 }
@@ -129,7 +127,7 @@ func TestAnAuthorIsSkippedOnlyWhileUnreachable(t *testing.T) {
 	kept := f.post(t, near, 1000)
 	f.post(t, far, 1001)
 	f.rows.Fail(func(keys []store.Key, _ bool) error {
-		if keys[0].Slot == schema.User(far).Slot {
+		if slices.ContainsFunc(keys, func(k store.Key) bool { return k.Slot == schema.User(far).Slot }) {
 			return fmt.Errorf("cut off: %w", store.ErrUnavailable)
 		}
 		return nil

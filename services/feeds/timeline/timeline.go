@@ -26,6 +26,10 @@ type Posts interface {
 	// Select returns posts in a slice as long as ids. It returns nil for a post
 	// that does not exist, that the viewer may not see, or that the filter excludes.
 	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error)
+	// Lists returns the names of those lists of an author that have all posts that Select may return.
+	Lists(ctx context.Context, viewer social.Identity, author string, f social.PostFilter, answerable func() ([]store.Slot, error)) ([]string, error)
+	// Tolerance returns how many posts of an author a page leaves out before it turns to Lists.
+	Tolerance(f social.PostFilter) int
 	// Originals returns ids with each repost replaced by the post that it reposts.
 	Originals(ctx context.Context, ids []string) ([]string, error)
 	// FollowedTags returns the hashtags that the user follows.
@@ -51,14 +55,15 @@ type Config struct {
 
 // Service builds timelines. It is safe for concurrent use.
 type Service struct {
-	rows        store.Rows
-	posts       Posts
-	versions    memo.Versions
-	partitionOf func(store.Slot) store.Partition
-	views       *memo.Memo[*view]
-	arrivals    arrivals
-	watermarks  *watermark.Watermarks
-	prefetcher  store.Prefetcher // may be nil
+	rows         store.Rows
+	posts        Posts
+	versions     memo.Versions
+	partitionOf  func(store.Slot) store.Partition
+	views        *memo.Memo[*view]
+	conciseViews *memo.Memo[*view]
+	arrivals     arrivals
+	watermarks   *watermark.Watermarks
+	prefetcher   store.Prefetcher // may be nil
 
 	hasFederated func(context.Context) bool // may be nil
 }
@@ -70,6 +75,7 @@ func New(cfg Config) *Service {
 		watermarks: cfg.Watermarks,
 	}
 	s.views = memo.New(cfg.Cache, memo.Func[*view]{Name: "homes", Compute: memo.Each(s.newView), Size: (*view).size})
+	s.conciseViews = memo.New(cfg.Cache, memo.Func[*view]{Name: "concise_homes", Compute: memo.Each(s.newConciseView), Size: (*view).size})
 	return s
 }
 
@@ -92,11 +98,7 @@ func (s *Service) Tagged(ctx context.Context, viewer social.Identity, tag string
 	}
 	f.Tag, f.Public = forms[0], true
 	return s.page(ctx, viewer, f, pageReq, watermark.Derived, func(ctx context.Context, u *union) error {
-		lists := make([]store.Range, len(forms))
-		for i, form := range forms {
-			lists[i] = schema.TaggedWith(form, u.after, u.older, u.limit)
-		}
-		return s.read(ctx, u, lists...)
+		return s.read(ctx, u, u.taggedWith(forms)...)
 	})
 }
 
@@ -107,7 +109,7 @@ func (s *Service) read(ctx context.Context, u *union, lists ...store.Range) erro
 		if err != nil {
 			return err
 		}
-		u.add(entries)
+		u.add(entries, 0)
 	}
 	return nil
 }
@@ -124,43 +126,62 @@ func (s *Service) scan(ctx context.Context, r store.Range) ([]store.Entry, error
 // posts of the others are missing.
 func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], store.Coverage, error) {
 	var coverage store.Coverage
-	f.Public = true
-	page, err := s.page(ctx, viewer, f, pageReq, watermark.Posts, func(ctx context.Context, u *union) error {
-		for _, index := range s.publicIndexes(ctx, f, u) {
-			entries, c, err := s.rows.ScanIndex(ctx, index)
+	f, err := s.posts.Filter(ctx, f)
+	if f.Public = true; err != nil {
+		return social.Page[*social.Post]{}, coverage, err
+	}
+	depth := watermark.Posts
+	if f.Tag != "" {
+		depth = watermark.Derived
+	}
+	page, err := s.page(ctx, viewer, f, pageReq, depth, func(ctx context.Context, u *union) error {
+		switch {
+		case u.narrowing.isCrowded() && f.Author != "":
+			return s.mergeAuthors(ctx, u, []string{f.Author})
+		case u.narrowing.isCrowded() && f.Tag != "":
+			return s.merge(ctx, u, u.taggedWith(text.Spellings(f.Tag)))
+		}
+		for _, remote := range []bool{false, true} {
+			if remote != f.Remote && (f.Remote || f.Local || s.hasFederated == nil || !s.hasFederated(ctx)) {
+				continue
+			}
+			ids, err := s.scanPublic(ctx, f, remote, u, &coverage)
 			if err != nil {
-				return fmt.Errorf("read public posts: %w", err)
+				return err
 			}
-			if coverage.Asked == 0 || c.Answered < coverage.Answered {
-				coverage = c // the lowest coverage among the page's scans
-			}
-			u.ids = slices.Grow(u.ids, len(entries))
-			for _, e := range entries {
-				u.ids = append(u.ids, schema.First(e.Key))
-			}
+			u.addIDs(ids)
 		}
-		if slices.Sort(u.ids); u.older {
-			slices.Reverse(u.ids)
-		}
-		u.ids = u.ids[:min(len(u.ids), u.limit)]
 		return nil
 	})
 	return page, coverage, err
 }
 
-// publicIndexes returns the scans for public posts: of members, of other servers, or both.
-func (s *Service) publicIndexes(ctx context.Context, f social.PostFilter, u *union) (all []store.IndexRange) {
-	r := store.IndexRange{Family: schema.FamilyPost, After: u.after, Reverse: u.older, Limit: u.limit, Public: true, KeysOnly: true}
-	if !f.Remote {
-		all = append(all, r)
+// scanPublic returns the public posts of members or of other servers that a union could use. It keeps the lowest coverage in least.
+func (s *Service) scanPublic(ctx context.Context, f social.PostFilter, remote bool, u *union, least *store.Coverage) (ids []string, _ error) {
+	withoutReplies := f.Concise && f.Tag == "" || f.Replies != nil && !*f.Replies && u.narrowing.isCrowded()
+	if (f.WithMedia || withoutReplies) && s.rows.UsesIndexes() {
+		list := schema.PublicList(schema.OwnThreads, remote)
+		if f.WithMedia {
+			list = schema.PublicList(schema.WithMedia, remote)
+		}
+		entries, err := paging.ScanPrefix(ctx, s.rows, list, u.after, u.older, u.limit, least)
+		return schema.Lasts(entries), err
 	}
-	if f.Remote || !f.Local && s.hasFederated != nil && s.hasFederated(ctx) {
+	r := store.IndexRange{Family: schema.FamilyPost, After: u.after, Reverse: u.older, Limit: u.limit, Public: true, KeysOnly: true}
+	if remote {
 		if r.Family, r.Public = schema.FamilyRemotePublic, false; r.After != "" {
 			r.After = schema.RemotePublic(r.After).Sort
 		}
-		all = append(all, r)
 	}
-	return all
+	entries, coverage, err := s.rows.ScanIndex(ctx, r)
+	if err != nil {
+		return nil, fmt.Errorf("read public posts: %w", err)
+	}
+	least.Lower(coverage)
+	for _, e := range entries {
+		ids = append(ids, schema.First(e.Key))
+	}
+	return ids, nil
 }
 
 // Newest returns the first page of the timeline that f selects: home, a list, a hashtag or all public
@@ -185,10 +206,10 @@ type entries func(context.Context, *union) error
 // entriesOf returns the entries of the home timeline if f.Followed is set, and otherwise those of f.List.
 func (s *Service) entriesOf(ctx context.Context, who social.Identity, f social.PostFilter) (entries, error) {
 	if f.Followed {
-		return func(ctx context.Context, u *union) error { return s.home(ctx, who, u) }, nil
+		return func(ctx context.Context, u *union) error { return s.home(ctx, who, f, u) }, nil
 	}
 	members, err := s.members(ctx, who.User, f.List)
-	return func(ctx context.Context, u *union) error { return s.merge(ctx, u, u.postsBy(members)) }, err
+	return func(ctx context.Context, u *union) error { return s.mergeAuthors(ctx, u, members) }, err
 }
 
 // page returns a page of the posts whose ids fill adds to a union.
@@ -198,9 +219,10 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 	if err != nil {
 		return social.Page[*social.Post]{}, err
 	}
+	narrowing := s.newNarrowing(ctx, viewer, f)
 	return paging.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
-			u := union{after: after, older: older, limit: limit}
+			u := union{after: after, older: older, limit: limit, narrowing: narrowing}
 			err := fill(ctx, &u)
 			return u.ids, err
 		},
@@ -218,8 +240,9 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 			}
 			return posts, err
 		},
-		Hidden: func(post *social.Post) bool { return post == nil },
-		Since:  f.Since, Until: f.Until,
+		Hidden:  func(post *social.Post) bool { return post == nil },
+		Skipped: narrowing.skip,
+		Since:   f.Since, Until: f.Until,
 		Polled: paging.Polled{Watermarks: s.watermarks, Depth: depth, Reader: viewer.User, PartitionOf: s.partitionOf},
 	}.Page(ctx, pageReq)
 }

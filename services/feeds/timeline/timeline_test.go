@@ -3,6 +3,7 @@ package timeline_test
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -22,6 +23,12 @@ func (s shown) Filter(_ context.Context, f social.PostFilter) (social.PostFilter
 }
 
 func (shown) FollowedTags(context.Context, social.Identity) ([]string, error) { return nil, nil }
+
+func (shown) Tolerance(social.PostFilter) int { return math.MaxInt32 }
+
+func (shown) Lists(context.Context, social.Identity, string, social.PostFilter, func() ([]store.Slot, error)) ([]string, error) {
+	return nil, errors.ErrUnsupported
+}
 
 func (shown) Originals(_ context.Context, ids []string) ([]string, error) { return ids, nil }
 

@@ -40,6 +40,8 @@ type view struct {
 	ends    []int        // where each group ends in authors
 	slots   []store.Slot // one slot of each group's partition
 	hashes  []uint64     // of the authors, sorted
+	// answerable has the slots of the authors and the reader if the view is concise: it then lacks the replies to others.
+	answerable []store.Slot
 
 	busy     chan struct{} // a lock for the rest, which is held during a merge
 	terms    []uint64      // by group; 0 if its posts may be missing
@@ -49,7 +51,6 @@ type view struct {
 }
 
 func viewOf(reader string, authors []string, partitionOf func(store.Slot) store.Partition) *view {
-	slotOf := func(author string) store.Slot { return schema.User(author).Slot }
 	slices.SortStableFunc(authors, func(a, b string) int { return cmp.Compare(slotOf(a), slotOf(b)) })
 	v := &view{reader: reader, authors: authors, hashes: make([]uint64, len(authors)), busy: make(chan struct{}, 1), floor: top}
 	for i, author := range authors {
@@ -95,9 +96,22 @@ func (v *view) update(terms []uint64, log *arrivals) {
 	}
 }
 
+// takes reports whether the post of an author post row belongs in the timeline, or comes after too many others. The reader's own replies all belong.
+func (v *view) takes(listed store.Entry, read int) bool {
+	isAllowed := v.answerable == nil || read >= maxSkippedReplies || schema.First(listed.Key) == v.reader || v.allows(schema.AnsweredBy(listed))
+	return isAllowed && (read >= maxSkipped || schema.ReadersOf(listed).Include(v.reader))
+}
+
+func (v *view) allows(answered schema.Answered) bool {
+	return v.answerable == nil || answered == nil || slices.ContainsFunc(answered, func(slot store.Slot) bool {
+		_, found := slices.BinarySearch(v.answerable, slot)
+		return found
+	})
+}
+
 func (v *view) apply(a *arrival) {
 	at, has := slices.BinarySearchFunc(v.ids, a.id, postID.compare)
-	switch listed := a.readers.Include(v.reader); {
+	switch listed := a.readers.Include(v.reader) && v.allows(a.answered); {
 	case has && !listed:
 		v.ids = slices.Delete(v.ids, at, at+1)
 	case has || !listed || compareTo(a.id, v.floor) < 0:
@@ -152,7 +166,7 @@ func (v *view) leadsTo(u *union) bool {
 
 // below returns a union for up to n ids that come next.
 func (v *view) below(n int) union {
-	more := union{after: v.floor, older: true, limit: min(n, maxEntries-len(v.ids)), reader: v.reader}
+	more := union{after: v.floor, older: true, limit: min(n, maxEntries-len(v.ids)), home: v}
 	if v.floor == top {
 		more.after = ""
 	}
@@ -173,9 +187,10 @@ func (v *view) extend(more *union, terms []uint64) {
 
 // arrival is a change to an author's list of posts.
 type arrival struct {
-	author  uint64 // its hash
-	id      postID
-	readers schema.Readers
+	author   uint64 // its hash
+	id       postID
+	readers  schema.Readers
+	answered schema.Answered
 }
 
 // arrivals holds the newest changes to the lists of all authors, in the order in which they reached this
@@ -192,7 +207,7 @@ func (s *Service) Listen(e store.Event) {
 	for _, row := range e.Rows {
 		if row.Key.Family == schema.FamilyAuthorPost {
 			author, id, _ := schema.Split(row.Key)
-			a := arrival{author: xxh3.HashString(author), readers: schema.ReadersOf(row)}
+			a := arrival{author: xxh3.HashString(author), readers: schema.ReadersOf(row), answered: schema.AnsweredBy(row)}
 			copy(a.id[:], id)
 			s.arrivals.add(a)
 		}

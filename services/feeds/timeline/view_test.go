@@ -147,12 +147,12 @@ type lagging struct {
 	answers bool
 }
 
-func (l *lagging) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
-	if l.answers && r.Family == schema.FamilyAuthorPost {
+func (l *lagging) ScanMany(ctx context.Context, rs ...store.Range) ([][]store.Entry, error) {
+	if l.answers && rs[0].Family == schema.FamilyAuthorPost {
 		memo.Untracked(ctx)
-		return nil, nil
+		return make([][]store.Entry, len(rs)), nil
 	}
-	return l.Rows.Scan(ctx, r)
+	return l.Rows.ScanMany(ctx, rs...)
 }
 
 func TestAViewKeepsNothingThatAnotherOwnerHasAnswered(t *testing.T) {

@@ -84,13 +84,13 @@ func postOf(v *view, k store.Key, row crdt.Row) (any, error) {
 		return nil, err
 	}
 	if p.Poll != nil {
-		tally, err := schema.CountVotes(p.ID, v.storeView.Scan)
+		votes, err := v.storeView.Scan(schema.VoteCounts(p.ID))
 		if err != nil {
 			return nil, err
 		}
 		hides := p.Poll.HideTotals
 		p.Poll.HideTotals = hides && v.filter.Public // copies need the totals, and the end of a poll is no change
-		p.Poll = tally.Fill(*p.Poll, v.now())
+		p.Poll = schema.DecodeTally(votes).Fill(*p.Poll, v.now())
 		p.Poll.HideTotals = hides
 	}
 	return p, nil

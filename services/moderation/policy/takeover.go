@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 )
 
 // Takeover describes the server that the community has taken over, as of up to a second ago.
@@ -16,6 +17,18 @@ func (s *Service) KnownTakeover() schema.Takeover {
 		return r.takeover
 	}
 	return schema.Takeover{}
+}
+
+// HasNoTakeover reports whether Takeover is known to find none. It never reads.
+func (s *Service) HasNoTakeover(ctx context.Context) bool {
+	last := s.last.Load()
+	if last == nil || last.takeover.Exists() {
+		return false
+	}
+	if s.Current(ctx, schema.User(social.Operators).Slot) {
+		return last.changes == s.changes.Load()
+	}
+	return time.Since(time.Unix(0, s.asked.Load())).Abs() <= maxAge
 }
 
 // IsLoaded reports whether this node has read the settings since it started.

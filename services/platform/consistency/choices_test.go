@@ -12,11 +12,11 @@ import (
 // choices counts the places in services and node that choose a consistency level. Before you raise a
 // number, read "Consistency levels" in services/DESIGN.md.
 var choices = map[string]int{
-	"consistency.Brief":           5,
+	"consistency.Brief":           6,
 	"consistency.Confirm":         24,
 	"consistency.Everyone":        30,
 	"consistency.GetConfirmed":    13,
-	"consistency.Latest":          13,
+	"consistency.Latest":          12,
 	"consistency.LatestOf":        2,
 	"consistency.Majority":        39,
 	"consistency.WriteEverywhere": 11,

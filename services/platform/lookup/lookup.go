@@ -4,7 +4,6 @@ package lookup
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"grapevine/crdt"
@@ -148,23 +147,4 @@ func RemovedTrends(ctx context.Context, rows store.Rows) ([]social.RemovedTrend,
 		}
 	}
 	return all, nil
-}
-
-// Discounts returns the existing rows under an account or post that have a marker.
-func Discounts(ctx context.Context, rows store.Rows, target string) (existing []store.Key, _ error) {
-	marked, err := schema.Marked(target, func(r store.Range) ([]store.Entry, error) { return rows.Scan(ctx, r) })
-	if err != nil || len(marked) == 0 {
-		return nil, err
-	}
-	keys := slices.Collect(maps.Keys(marked))
-	found, err := rows.GetMany(ctx, keys)
-	if err != nil {
-		return nil, fmt.Errorf("read uncounted rows of %s: %w", target, err)
-	}
-	for i, row := range found {
-		if row.Exists() {
-			existing = append(existing, keys[i])
-		}
-	}
-	return existing, nil
 }

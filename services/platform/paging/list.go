@@ -46,6 +46,8 @@ type List[T any] struct {
 	// Hidden reports whether an item from Load is left out: it is deleted, or this reader
 	// may not see it. If Load reads rows, it must be true for the zero value.
 	Hidden func(T) bool
+	// Skipped, which may be nil, is told of each hidden item, so that Scan can avoid others like it.
+	Skipped func(id string)
 }
 
 // Page fills one page. It scans past hidden items, up to a limit. A page, or the next page that it
@@ -77,6 +79,9 @@ func (l List[T]) page(ctx context.Context, pageReq social.PageRequest) (page soc
 		page.Items = slices.Grow(page.Items, min(len(items), pageReq.Limit-len(page.Items)))
 		for i, item := range items {
 			if l.Hidden(item) {
+				if l.Skipped != nil {
+					l.Skipped(ids[i])
+				}
 				continue
 			}
 			if len(page.Items) == pageReq.Limit {
@@ -89,8 +94,8 @@ func (l List[T]) page(ctx context.Context, pageReq social.PageRequest) (page soc
 			return page, e, nil
 		}
 		after, scanned = ids[len(ids)-1], scanned+len(ids)
-		// Read twice as many as would fill the page at the rate so far.
-		limit = min(2*(pageReq.Limit+1-len(page.Items))*scanned/max(len(page.Items), 1), social.MaxPage)
+		// Read half as many again as would fill the page at the rate so far, but no more than so far: Scan may have learned.
+		limit = min(1+3*(pageReq.Limit+1-len(page.Items))*scanned/max(2*len(page.Items), 1), max(scanned, social.DefaultPage), social.MaxPage)
 	}
 	page.Next = after
 	return page, e, nil

@@ -24,6 +24,8 @@ type Timeline[T any] struct {
 	Load func(ctx context.Context, ids []string) ([]T, error)
 	// Hidden reports whether an item from Load is left out.
 	Hidden func(T) bool
+	// Skipped is as in List.
+	Skipped func(id string)
 	// Since (inclusive) and Until (exclusive) bound the times of the ids. Zero means no
 	// bound.
 	Since, Until time.Time
@@ -44,7 +46,7 @@ func (l Timeline[T]) Page(ctx context.Context, pageReq social.PageRequest) (soci
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			return l.scan(ctx, after, !wantsNewer, limit)
 		},
-		Load: l.Load, Hidden: l.Hidden,
+		Load: l.Load, Hidden: l.Hidden, Skipped: l.Skipped,
 	}
 	page, e, err := pages.page(ctx, social.PageRequest{Cursor: after, Limit: pageReq.Limit})
 	switch {

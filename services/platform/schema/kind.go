@@ -14,11 +14,11 @@ import (
 // build does not know. It must not be changed.
 func KindOf(f store.Family) *Kind { return &kinds[f] }
 
-// Kinds returns all declared families, ascending.
+// Kinds returns all declared families but the indexes, ascending.
 func Kinds() iter.Seq2[store.Family, *Kind] {
 	return func(yield func(store.Family, *Kind) bool) {
 		for f := range kinds {
-			if k := &kinds[f]; k.Name != "" && !yield(store.Family(f), k) {
+			if k := &kinds[f]; k.Name != "" && !k.Number.IsIndex() && !yield(store.Family(f), k) {
 				return
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/index"
 )
 
 // PollDeadline is the key of a poll that has not been closed yet. The keys sort by the time at which
@@ -73,7 +74,6 @@ func Choices(vote crdt.Row, revision string) []int {
 
 // Tally is the vote count of a poll.
 type Tally struct {
-	Voters    int // in all revisions
 	Revisions map[string]votes
 }
 
@@ -82,38 +82,21 @@ type votes struct {
 	voters  int
 }
 
-// votesAtOnce is the maximum number of rows per scan.
-const votesAtOnce = 1000
+// VoteCounts selects the counts of the votes in the poll of a post.
+func VoteCounts(post string) store.Range { return Of(FamilyVoteCounts, post, "", true, social.MaxPage) }
 
-// CountVotes counts the votes of up to social.MaxCount voters in the poll of a post, without those of
-// suspended accounts.
-func CountVotes(post string, scan func(store.Range) ([]store.Entry, error)) (t Tally, _ error) {
-	marked, err := Marked(post, scan)
-	if err != nil {
-		return t, err
-	}
-	t.Revisions = map[string]votes{}
-	for after, more := "", true; more && t.Voters < social.MaxCount; {
-		entries, err := scan(Of(FamilyVote, post, after, false, votesAtOnce))
-		if err != nil {
-			return t, fmt.Errorf("count the votes of post %s: %w", post, err)
+// DecodeTally reads the result of VoteCounts.
+func DecodeTally(found []store.Entry) Tally {
+	t := Tally{Revisions: map[string]votes{}}
+	for _, e := range found {
+		counts := index.CountsOf(e.Row)
+		v := votes{voters: counts.At(0)}
+		for i := range v.options {
+			v.options[i] = counts.At(i + 1)
 		}
-		for _, e := range entries {
-			if after = Other(e.Key); marked[e.Key] {
-				continue
-			}
-			choices, revision := decodeBallot(e.Row)
-			v := t.Revisions[revision]
-			for _, c := range choices {
-				v.options[c]++
-			}
-			v.voters++
-			t.Revisions[revision] = v
-			t.Voters++
-		}
-		more = len(entries) == votesAtOnce
+		t.Revisions[Other(e.Key)] = v
 	}
-	return t, nil
+	return t
 }
 
 // Fill returns a copy of a poll with this tally, as of now, and without the totals that it hides. The poll

@@ -59,11 +59,6 @@ func TotalsField[T AccountTotals | PostTotals](t T) store.FieldValue {
 	return store.FieldValue{ID: FieldTotals, Value: Document(t)}
 }
 
-// Members selects the rows of a two-part family whose second part is a member, for counting.
-func Members(f store.Family, owner string) store.Range {
-	return Of(f, owner, social.RemotePrefix, true, social.MaxCount)
-}
-
 // Included returns the PollTotals for a remote poll whose tally has just changed.
 func (t Tally) Included(poll social.Poll) PollTotals {
 	v := t.Revisions[poll.Revision]

@@ -15,6 +15,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/index"
 	"grapevine/store/memo"
 	"grapevine/store/transact"
 )
@@ -29,7 +30,8 @@ func PartitionOf(s store.Slot) store.Partition {
 
 // Store implements store.Rows and store.ChangeLog.
 type Store struct {
-	clock *hlc.Clock
+	clock   *hlc.Clock
+	indexes *index.Set
 
 	mu         sync.Mutex
 	rows       map[store.Key]crdt.Row
@@ -52,13 +54,16 @@ func New(now func() time.Time) *Store {
 		now = time.Now
 	}
 	return &Store{
-		clock: hlc.NewClock(now, 0), rows: map[store.Key]crdt.Row{},
+		clock: hlc.NewClock(now, 0), indexes: schema.Indexes(), rows: map[store.Key]crdt.Row{},
 		seen: causal.NewVector(), cursors: map[string]uint64{},
 	}
 }
 
 // Current returns true: the store is local and complete.
 func (s *Store) Current(context.Context, store.Slot) bool { return true }
+
+// UsesIndexes implements store.Rows.
+func (s *Store) UsesIndexes() bool { return true }
 
 // Versions implements memo.Versions: the store is local and complete.
 func (s *Store) Versions(_ context.Context, slots []store.Slot) []uint64 {

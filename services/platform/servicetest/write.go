@@ -3,12 +3,14 @@ package servicetest
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/index"
 	"grapevine/store/transact"
 )
 
@@ -145,25 +147,38 @@ func (s *Store) nextDot() causal.Dot {
 	return causal.Dot{Replica: replica, Seq: s.seen.Max(replica) + 1}
 }
 
+func (s *Store) set(k store.Key, row crdt.Row) {
+	if at, stored := slices.BinarySearchFunc(s.order, k, compare); !stored {
+		s.order = slices.Insert(s.order, at, k)
+	}
+	s.rows[k] = row
+}
+
 // apply merges changes, appends them to the change log, and notifies invalidators and
 // subscribers. The caller holds s.mu.
 func (s *Store) apply(dot causal.Dot, changes map[store.Key]crdt.Row) {
-	var keys []store.Key
-	for k, change := range changes {
-		before, stored := s.rows[k]
-		s.rows[k] = crdt.Merge(before, s.seen, change, causal.Nothing{})
-		keys = append(keys, k)
-		if !stored {
-			at, _ := slices.BinarySearchFunc(s.order, k, compare)
-			s.order = slices.Insert(s.order, at, k)
+	keys := slices.SortedFunc(maps.Keys(changes), compare)
+	var derived index.Changes
+	derive := func(times int) {
+		for _, k := range s.indexes.Affected(keys) {
+			s.indexes.Derive(store.Entry{Key: k, Row: s.rows[k]}, times, func(k store.Key) crdt.Row { return s.rows[k] }, &derived)
 		}
 	}
+	derive(-1)
+	for k, change := range changes {
+		s.set(k, crdt.Merge(s.rows[k], s.seen, change, causal.Nothing{}))
+	}
+	derive(1)
+	stale := slices.Clone(keys)
+	for _, change := range derived.Net() {
+		s.set(change.Key, change.Apply(s.rows[change.Key]))
+		stale = append(stale, change.Key)
+	}
 	s.seen.Add(dot)
-	slices.SortFunc(keys, compare)
 	s.seq++
 	s.changes = append(s.changes, store.Change{Seq: s.seq, Partition: PartitionOf(keys[0].Slot), Dot: dot, Keys: keys})
 	for _, invalidate := range s.invalidate {
-		invalidate(keys)
+		invalidate(stale)
 	}
 	e := store.Event{Partition: PartitionOf(keys[0].Slot), Dot: dot}
 	for _, k := range keys {

@@ -41,6 +41,15 @@ func Get(ctx context.Context, rows store.Rows, keys ...store.Key) (found []crdt.
 	return found, err
 }
 
+// ScanSerial reads a range from the coordinator of serial writes.
+func ScanSerial(ctx context.Context, rows store.Rows, r store.Range) (found []store.Entry, err error) {
+	err = transact.RunSerial(ctx, r.Slot, func(tx context.Context) (err error) {
+		found, err = rows.Scan(tx, r)
+		return err
+	})
+	return found, err
+}
+
 func slotOf(id string) store.Slot {
 	slot, _ := social.SlotOf(id)
 	return store.Slot(slot)

@@ -58,6 +58,7 @@ func (w *world) check(Action) {
 	if w.judgeCaches(); w.trace.failed() != nil {
 		return
 	}
+	w.judgeIndexes()
 	w.judgePeople()
 	w.judgeApps()
 	if w.audience != nil {
@@ -76,6 +77,16 @@ func (w *world) check(Action) {
 	w.ledger.secure(disks)
 	w.faults.atCheck = w.faults.weight.Load()
 	w.crowd.Journal.Add(people.Entry{Action: people.Settled, Copies: disks})
+}
+
+func (w *world) judgeIndexes() {
+	for _, p := range w.peers {
+		if n, _ := p.running(); n != nil {
+			if err := n.Store().CheckIndexes(); err != nil {
+				w.trace.fail(IndexesMatchRows, "%s: %v", p.id, err)
+			}
+		}
+	}
 }
 
 // correctClocks sets all system clocks right, since a node with a wrong one does not serve.

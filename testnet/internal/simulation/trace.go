@@ -29,6 +29,7 @@ const (
 	RowsEqualModel      = "rows-equal-model"      // rows equal those of the model
 	SessionMonotonic    = "session-monotonic"     // a session's reads include its writes
 	ReadsCaughtUp       = "reads-caught-up"       // no replica that lacks writes answers a read
+	IndexesMatchRows    = "indexes-match-rows"    // every node has exactly the indexes and counts that its rows give
 	CachesCurrent       = "caches-current"        // after its lease, no cache serves a row that has changed
 	DeletionsSpread     = "deletions-spread"      // a node that reaches an owner with a deletion soon stops serving the row
 	BlocksEqual         = "blocks-equal"          // all owners hold the blocks that files use

@@ -22,6 +22,7 @@ type Rules interface {
 	Takeover(ctx context.Context) schema.Takeover
 	KnownTakeover() schema.Takeover
 	IsLoaded() bool
+	HasNoTakeover(ctx context.Context) bool
 }
 
 // Map translates names. It reads no row unless the community has taken over a server. A nil Map is that of

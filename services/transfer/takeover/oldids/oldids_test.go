@@ -30,6 +30,8 @@ var (
 
 func (*rules) IsLoaded() bool { return true }
 
+func (r *rules) HasNoTakeover(context.Context) bool { return !r.KnownTakeover().Exists() }
+
 // unloaded is the rules of a node that has started, and cannot reach the settings.
 type unloaded struct{ rules }
 

@@ -23,6 +23,9 @@ const undated = "0000000000"
 // strings: the values of members that hold ids, and URLs that begin with base. After an error, the
 // document has our names for some things; they work too, but other servers must not learn them.
 func (m *Map) Show(ctx context.Context, base string, doc []byte) ([]byte, error) {
+	if m == nil || m.rules.HasNoTakeover(ctx) {
+		return doc, nil
+	}
 	spans := find(doc, base)
 	if len(spans) == 0 || !m.Takeover(ctx).Exists() {
 		return doc, nil
@@ -134,8 +137,7 @@ func translateFile(file string, entry func(schema.ForeignKind, string) schema.Fo
 // span is the content of a string in a JSON document.
 type span struct{ start, end int }
 
-// find returns, in order, the strings of a document that may have to be translated. For most documents of a
-// community without a takeover, that takes a few searches that find nothing.
+// find returns, in order, the strings of a document that may have to be translated.
 func find(doc []byte, base string) (spans []span) {
 	for _, sign := range [...]string{social.ForeignMark, social.RemotePrefix, undated, social.InstancePath, social.InboxPath} {
 		for at := 0; ; {

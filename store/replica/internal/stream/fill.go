@@ -3,6 +3,7 @@ package stream
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"grapevine/crdt"
 	"grapevine/p2p"
@@ -71,12 +72,13 @@ func readAll(rows Rows, reads []fillRead) ([]rowcache.Result, error) {
 			group := GroupOf(store.Key{Slot: r.Slot, Family: r.Family})
 			last, known := lasts[group]
 			if read.Last && !known {
-				if last, err = lastKey(snapshot, r); err != nil {
+				if results[i], err = readEnd(snapshot, read.Kind, r); err != nil {
 					return err
 				}
-				lasts[group], known = last, true
+				last, known = results[i].Last, true
+				lasts[group] = last
 			}
-			if !known || r.Prefix <= last { // most groups are empty, and a new post's rows sort after the last key
+			if results[i].Count == 0 && (!known || r.Prefix <= last) { // most groups are empty, and a new post's rows sort after the last key
 				if results[i], err = readOne(snapshot, read.Kind, r); err != nil {
 					return err
 				}
@@ -90,13 +92,23 @@ func readAll(rows Rows, reads []fillRead) ([]rowcache.Result, error) {
 	return results, err
 }
 
-// lastKey returns the greatest sort key in the row group of a range, "" if it is empty.
-func lastKey(snapshot Snapshot, r store.Range) (string, error) {
-	found, err := snapshot.Scan(store.Range{Slot: r.Slot, Family: r.Family, Reverse: true, Limit: 1})
-	if len(found) == 0 {
-		return "", err
+// readEnd returns the greatest sort key in the row group of a read, "" if it is empty. Most short reads are of the newest
+// rows of the slot's only account, and the same seek then finds their result.
+func readEnd(snapshot Snapshot, kind store.ReadKind, r store.Range) (result rowcache.Result, _ error) {
+	end := store.Range{Slot: r.Slot, Family: r.Family, Reverse: true, Limit: 1}
+	isNewest := kind == store.ReadRange && r.Reverse && r.After == "" && r.Limit <= smallCount
+	if isNewest {
+		end.Limit = r.Limit
 	}
-	return found[0].Key.Sort, err
+	found, err := snapshot.Scan(end)
+	if len(found) == 0 {
+		return result, err
+	}
+	if result.Last = found[0].Key.Sort; isNewest && strings.HasPrefix(result.Last, r.Prefix) || kind == store.ReadRow && result.Last == r.Prefix {
+		result.Entries = slices.DeleteFunc(found, func(e store.Entry) bool { return !strings.HasPrefix(e.Key.Sort, r.Prefix) })
+		result.Count = len(result.Entries)
+	}
+	return result, err
 }
 
 func readOne(snapshot Snapshot, kind store.ReadKind, r store.Range) (result rowcache.Result, err error) {

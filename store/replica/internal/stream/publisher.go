@@ -26,6 +26,9 @@ const (
 	// Changes are published at once, until batchBurst batches have been sent in quick succession. Then
 	// there is one every batchInterval, or as soon as it has fullBatch bytes.
 	batchInterval, batchBurst, fullBatch = 200 * time.Millisecond, 16, 128 << 10
+	// A batch goes to every subscriber. With many, the interval is intervalEach for each, so that a node's rate of messages does
+	// not grow with the cluster. It stays short enough for the batches to extend the leases.
+	intervalEach, maxInterval = 10 * time.Millisecond, LeaseTime / 2
 	// maxLag is how many bytes of the log a subscriber can miss and still catch up.
 	maxLag = 512 << 10
 	// idleTime is how long a partition is published after the last renewal that named it.
@@ -216,6 +219,7 @@ func (pub *Publisher) nextBatch() Batch {
 			l.end = now.Add(LeaseTime)
 		}
 	}
+	pub.pace.SetLimit(rate.Every(min(max(batchInterval, intervalEach*time.Duration(len(pub.leases))), maxInterval)))
 	part := pub.since(pub.sent)
 	pub.lastBatch, pub.sent = part.From, part.end()
 	return Batch{Part: part, Epoch: pub.epoch, At: now.Sub(pub.started)}

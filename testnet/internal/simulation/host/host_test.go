@@ -117,7 +117,11 @@ var knownSchedules = map[string]simulation.Schedule{
 	// Gossip is lost, or repeated and late, while cached rows change.
 	"ignore-gaps":    {Seed: 1, Nodes: 5, MaxDelay: 5 * time.Millisecond, Loss: 0.4, Acts: changeCachedRows()},
 	"replay-batches": {Seed: 1, Nodes: 5, MaxDelay: 200 * time.Millisecond, Duplicate: 0.8, Acts: changeCachedRows()},
-	"keep-views":     onNodes(5, postAfterEachRestart()...),
+	"keep-index-rows": onNodes(3,
+		simulation.Action{Kind: "sign-up", Node: 1, Session: 1}, simulation.Action{Kind: "sign-up", Node: 1, Session: 2},
+		simulation.Action{Kind: "follow", Node: 2, Session: 1, Row: 2, After: 2 * time.Second}, simulation.Action{Kind: "unfollow", Node: 2, Session: 1, Row: 2, After: time.Second},
+	),
+	"keep-views": onNodes(5, postAfterEachRestart()...),
 	// A post from the other side of a split is older than the newest that a reader has seen.
 	"skip-late-posts": onNodes(3,
 		simulation.Action{Kind: "sign-up", Node: 1, Session: 1}, simulation.Action{Kind: "sign-up", Node: 1, Session: 2},

@@ -1,0 +1,96 @@
+package federation
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"grapevine/crdt/hlc"
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// The first attempt at a usual activity is made before its 202, so its job is stored only if that attempt does not finish it.
+
+// immediateTimeout limits that attempt.
+const immediateTimeout = 2 * time.Second
+
+// errQueue says that an activity needs the queue.
+var errQueue = errors.New("the activity must wait for its turn, or for another server")
+
+// isUsual reports whether an activity can often be applied without a request to another server.
+func isUsual(a *activitypub.Object) bool {
+	return a.Is("Create", "Update", "Delete", "Like", "Announce", "Undo") && a.Object.Ref() != a.Actor && a.Sync == activitypub.Sync{}
+}
+
+// finishedAtOnce reports whether the leader of a job's account has finished it. After any failure it may have done a part, which is safe to repeat.
+func (c community) finishedAtOnce(ctx context.Context, j job) bool {
+	ctx, cancel := context.WithTimeout(ctx, immediateTimeout)
+	defer cancel()
+	return c.cfg.AtLeader != nil && c.cfg.Steady() && c.cfg.AtLeader(ctx, schema.User(j.Actor).Slot, schema.Document(j)) == nil
+}
+
+// Attempt makes the first attempt at a job that is not stored, on the node that runs the jobs of its account. Unless it returns nil, the
+// caller must store the job.
+func (s *Service) Attempt(ctx context.Context, encoded []byte) error {
+	j, err := schema.DecodeDocumentValue[job](encoded)
+	if err != nil {
+		return err
+	}
+	if !s.cfg.Steady() {
+		return errQueue
+	}
+	unlock, err := s.lock(ctx, j.Actor)
+	if err != nil {
+		return errQueue
+	}
+	defer unlock()
+	ctx, abandon := context.WithCancel(store.WithRequest(ctx, &store.Request{Brief: true}))
+	defer abandon()
+	c, err := s.open(ctx)
+	if err != nil {
+		return err
+	}
+	if waiting, err := c.rows.Count(ctx, schema.Of(schema.FamilyFederationJob, j.Actor, "", false, 1)); waiting > 0 || err != nil {
+		return errQueue
+	}
+	c.abandon = abandon
+	err = guarded(ctx, func(ctx context.Context) error { return c.work(ctx, j, attempt{created: hlc.At(s.cfg.Now())}) })
+	if _, mayArrive := errors.AsType[missing](err); mayArrive || isUnreachable(err) || unlessRefused(err) != nil || ctx.Err() != nil {
+		return errQueue
+	}
+	return nil
+}
+
+func (s *Service) lock(ctx context.Context, account string) (unlock func(), _ error) {
+	turn := s.turns[int(schema.User(account).Slot)%len(s.turns)]
+	select {
+	case turn <- struct{}{}:
+		return func() { <-turn }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// workInTurn is work for a stored job. It waits for an Attempt that may have caused the job; later ones see the job.
+func (c community) workInTurn(ctx context.Context, j job, a attempt) error {
+	if social.IsRemote(j.Actor) {
+		unlock, err := c.lock(ctx, j.Actor)
+		if err != nil {
+			return err
+		}
+		unlock()
+	}
+	return c.work(ctx, j, a)
+}
+
+// mayFetch reports whether the work may wait for another server. If not, it cancels the work, so that nothing
+// is stored as if that server had failed.
+func (c community) mayFetch() bool {
+	if c.abandon != nil {
+		c.abandon()
+	}
+	return c.abandon == nil
+}
