@@ -15,6 +15,16 @@ import (
 func TestRapidWritesOfOneAccountKeepTheirOrder(t *testing.T) {
 	t.Parallel()
 	simcluster.Scattered.Simulate(t, simnet.Options{}, func(s *simcluster.Simulation) {
+		s.Eventually("all nodes know the last handover", func() error {
+			for i, n := range s.Nodes {
+				for p, status := range n.Store().Status() {
+					if !slices.Equal(status.Owners, s.Nodes[0].Store().Status()[p].Owners) {
+						return fmt.Errorf("node %d has other owners for partition %d", i, p)
+					}
+				}
+			}
+			return nil
+		})
 		ada := s.SignUp(0, "ada")
 		for _, c := range []struct {
 			to, member, list string
