@@ -42,6 +42,7 @@ type EngineStats struct {
 	DiskBytes uint64 `json:"disk_bytes"`
 	FreeBytes uint64 `json:"free_bytes"`
 	NeedBytes uint64 `json:"-"`
+	SizeBytes uint64 `json:"-"` // of the file system; 0 if it is unknown
 	ReadOnly  bool   `json:"read_only"`
 	Commits   uint64 `json:"commits"` // batches committed
 	Syncs     uint64 `json:"syncs"`   // synced transactions used to commit them
@@ -49,8 +50,10 @@ type EngineStats struct {
 
 // Batch is a list of puts and deletes. The last operation on a key wins.
 type Batch struct {
-	Ops  []BatchOp
-	size int
+	Ops []BatchOp
+	// Essential lets the batch use the reserve: it is accepted while the engine is ReadOnly, as long as it fits on the disk.
+	Essential bool
+	size      int
 }
 
 // BatchOp is a put, or a delete when Delete is set.

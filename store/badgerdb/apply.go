@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
@@ -31,15 +32,15 @@ func (db *DB) apply(group []*store.Batch) error {
 	if err := db.Err(); err != nil {
 		return err
 	}
-	if _, readOnly := db.space.check(); readOnly {
-		return store.ErrNoSpace
-	}
 	start, size := time.Now(), 0
 	for _, batch := range group {
 		size += batch.Size()
 	}
+	if err := db.admit(group, size); err != nil {
+		return err
+	}
 	db.compactor.throttle(size)
-	if db.journal == nil || !db.journal.fits(size) {
+	if db.journal == nil || !db.journal.fits(size) || db.reclaimer.takeFlush() {
 		if err := db.rotate(size); err != nil {
 			return db.fail(err)
 		}
@@ -49,9 +50,25 @@ func (db *DB) apply(group []*store.Batch) error {
 		return db.fail(err)
 	}
 	db.space.wrote(size)
+	db.reclaimer.note(group)
 	db.views.publish(written)
 	db.metrics.synced(group, time.Since(start))
 	return nil
+}
+
+// admit returns store.ErrNoSpace unless there is room for a group. Essential batches need only enough to be
+// journaled, and to move the buffer to a table.
+func (db *DB) admit(group []*store.Batch, size int) error {
+	if _, readOnly := db.space.check(); !readOnly {
+		return nil
+	}
+	if slices.ContainsFunc(group, func(b *store.Batch) bool { return !b.Essential }) {
+		return store.ErrNoSpace
+	}
+	if db.journal != nil {
+		size += db.journal.used
+	}
+	return db.space.makeRoom(uint64(size))
 }
 
 // fail makes the engine reject all further writes. Part of the last write may be on disk, and a

@@ -43,8 +43,10 @@ type Config struct {
 	// Metrics is the registerer of the engine's metrics until Close. Nil registers none.
 	Metrics prometheus.Registerer
 	// MinFreeBytes is the watermark: if Dir's file system has less free space, or less than
-	// compactions may need, Commit returns store.ErrNoSpace. 0 means DefaultMinFreeBytes.
+	// compactions may need, Commit refuses all but essential batches. 0 means DefaultMinFreeBytes.
 	MinFreeBytes uint64
+	// Ballast is the path of a file in Dir's file system that holds space for essential batches. "" means none.
+	Ballast string
 	// ScrubEvery is the interval between scrubs, which read all tables to find damage. 0
 	// means DefaultScrubEvery.
 	ScrubEvery time.Duration
@@ -58,6 +60,7 @@ type DB struct {
 	journal    *journal       // nil before the first commit
 	moving     sync.WaitGroup // the move of a full buffer to Badger
 	compactor  *compactor
+	reclaimer  reclaimer
 	views      *views
 	recent     *recent
 	commits    *committer
@@ -69,7 +72,7 @@ type DB struct {
 	damaged    chan struct{} // closed when damage was found
 	damageOnce sync.Once
 	closing    chan struct{}  // ends the workers
-	workers    sync.WaitGroup // the compactor and the scrub
+	workers    sync.WaitGroup // the compactor, the scrub and watchSpace
 	stop       func() error   // calls shutDown once
 }
 
@@ -95,8 +98,10 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("badgerdb: create the data directory: %w", err)
 	}
-	space := &watermark{min: cfg.MinFreeBytes, measure: freeBytesIn(cfg.Dir)}
-	if err := space.enoughToOpen(); err != nil {
+	space := &watermark{min: cfg.MinFreeBytes, measure: freeBytesIn(cfg.Dir), ballast: ballast(cfg.Ballast)}
+	logs, journals := recoveryBytes(cfg.Dir)
+	_ = space.makeRoom(logs + journals) // they usually need much less, so recovery is tried anyway
+	if err := space.fits(logs); err != nil {
 		return nil, fmt.Errorf("badgerdb: open %s: %w", cfg.Dir, err)
 	}
 	bdb, err := openBadger(cfg)
@@ -115,10 +120,13 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 	if err := db.metrics.register(cfg.Metrics); err != nil {
 		return nil, errors.Join(fmt.Errorf("badgerdb: register metrics: %w", err), bdb.Close())
 	}
+	_ = space.restoreBallast() // watchSpace tries again
+	db.reclaimer.asked = make(chan chan error)
 	db.compactor = newCompactor(db)
 	db.workers.Go(db.compactor.run)
 	db.commits = startCommitter(db.apply)
 	db.workers.Go(func() { db.runScrub(cfg.ScrubEvery, db.closing) })
+	db.workers.Go(db.watchSpace)
 	db.stop = sync.OnceValue(db.shutDown)
 	return db, nil
 }
@@ -179,6 +187,7 @@ func (db *DB) Stats() store.EngineStats {
 		DiskBytes: diskBytes(db.dir),
 		FreeBytes: free,
 		NeedBytes: db.space.needed(),
+		SizeBytes: sizeOf(db.dir),
 		ReadOnly:  readOnly,
 		Commits:   db.metrics.commits.Load(),
 		Syncs:     db.metrics.syncs.Load(),

@@ -2,6 +2,7 @@ package badgerdb
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -128,7 +129,11 @@ func (c *committer) run() {
 		}
 		err := c.apply(batches)
 		for _, r := range group {
-			r.done <- err
+			if errors.Is(err, store.ErrNoSpace) && r.batch.Essential && len(group) > 1 {
+				r.done <- c.apply([]*store.Batch{r.batch})
+			} else {
+				r.done <- err
+			}
 		}
 		c.release()
 	}

@@ -37,6 +37,8 @@ type compaction struct {
 	below      []*table.Table // the overlapping tables of the level after To
 	bottom     bool           // no level after To has any of these keys
 	tableBytes int64          // before compression
+	// fits, if set, is asked before each table, so that a compaction never takes the last of the disk from a commit.
+	fits func(bytes uint64) error
 }
 
 // fullestLevel returns the level that most needs a compaction, if any does. Badger computes how large
@@ -52,7 +54,8 @@ func plan(db *badger.DB, from int) *compaction {
 	levels := db.Levels()
 	c := &compaction{badger: db, Change: workaround.Change{From: from, To: from + 1, Upper: workaround.Tables(db, from)}, bottom: true}
 	if from == 0 {
-		c.To = slices.IndexFunc(levels, func(l badger.LevelInfo) bool { return l.IsBaseLevel })
+		// When the data shrinks, the base level moves down. New rows must not pass older ones above it.
+		c.To = slices.IndexFunc(levels, func(l badger.LevelInfo) bool { return l.IsBaseLevel || l.Level > 0 && l.NumTables > 0 })
 	} else {
 		c.Upper = nextTables(c.Upper, workaround.Tables(db, c.To))
 	}
@@ -117,6 +120,11 @@ func (c *compaction) write(oldest uint64, stop <-chan struct{}) (tables []*table
 		case <-stop:
 			return tables, errStopped
 		default:
+		}
+		if c.fits != nil {
+			if err := c.fits(uint64(2 * c.tableBytes)); err != nil {
+				return tables, err
+			}
 		}
 		t, err := workaround.CreateTable(c.badger, func(b *table.Builder) { c.fill(b, m) })
 		if err != nil {

@@ -58,6 +58,9 @@ func (c *compactor) run() {
 		select {
 		case <-c.added:
 		case <-again:
+		case done := <-c.db.reclaimer.asked:
+			done <- c.db.compactAll()
+			c.notify(false)
 		case <-c.db.closing:
 			return
 		}
@@ -115,6 +118,7 @@ func (c *compactor) wake() {
 // compact runs the compaction of a level that has tables. It gives up once stop is closed.
 func (db *DB) compact(level int, stop <-chan struct{}) error {
 	c := plan(db.badger, level)
+	c.fits = db.space.fits
 	tables, err := c.write(db.views.oldest(), stop)
 	if errors.Is(err, errUnreadable) {
 		return db.damage(err)

@@ -16,3 +16,6 @@ func setDirect(f *os.File, direct bool) bool {
 	_, err := unix.FcntlInt(f.Fd(), unix.F_SETFL, flags)
 	return err == nil
 }
+
+// allocate reserves the space of a file without writing it.
+func allocate(f *os.File, size int64) error { return unix.Fallocate(int(f.Fd()), 0, 0, size) }

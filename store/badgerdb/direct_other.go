@@ -2,6 +2,11 @@
 
 package badgerdb
 
-import "os"
+import (
+	"errors"
+	"os"
+)
 
 func setDirect(*os.File, bool) bool { return false }
+
+func allocate(*os.File, int64) error { return errors.ErrUnsupported }

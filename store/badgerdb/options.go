@@ -9,10 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
 
+	"grapevine/store"
 	"grapevine/store/badgerdb/internal/workaround"
 )
 
@@ -71,6 +73,8 @@ func explain(dir string, err error) error {
 	switch {
 	case errors.Is(err, workaround.ErrLocked):
 		return fmt.Errorf("badgerdb: open %s: another process%s is using this data directory; stop it, or give this node its own directory", dir, holder(dir))
+	case errors.Is(err, syscall.ENOSPC):
+		return fmt.Errorf("badgerdb: open %s: %w; free some disk space: %w", dir, err, store.ErrNoSpace)
 	case workaround.IsDamage(err):
 		return fmt.Errorf("badgerdb: open %s: %w; %s: %w", dir, ErrDamaged, remedy, err)
 	}

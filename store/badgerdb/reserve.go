@@ -31,7 +31,7 @@ func reserve(tables []badger.TableInfo, base int) uint64 {
 			largest = max(largest, uint64(t.OnDiskSize)+overlapping(below, t))
 		}
 	}
-	return minOpenBytes + bytesOf[0] + bytesOf[base] + largest
+	return bufferReserve + bytesOf[0] + bytesOf[base] + largest
 }
 
 // largestTablesSize returns the total size of the maxOverlap largest tables of a level.

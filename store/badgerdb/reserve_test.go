@@ -18,7 +18,7 @@ func TestReserveCoversCompactionOutput(t *testing.T) {
 		table(6, "a", "e", 1000), table(6, "f", "k", 2000), table(6, "l", "z", 4000),
 	}
 	// The largest of the other compactions merges level 5 into level 6.
-	if got, want := reserve(all, 4), uint64(minOpenBytes+1+2+10+20+700+7000); got != want {
+	if got, want := reserve(all, 4), uint64(bufferReserve+1+2+10+20+700+7000); got != want {
 		t.Errorf("got %d, want %d", got, want)
 	}
 	var many []badger.TableInfo
@@ -26,13 +26,13 @@ func TestReserveCoversCompactionOutput(t *testing.T) {
 		key := string(rune('a' + i))
 		many = append(many, table(5, key, key, 1), table(6, key, key, 100))
 	}
-	if got, want := reserve(many, 4), uint64(minOpenBytes+maxOverlap*101); got != want {
+	if got, want := reserve(many, 4), uint64(bufferReserve+maxOverlap*101); got != want {
 		t.Errorf("of many tables: got %d, want %d", got, want)
 	}
-	if got, want := reserve(append(many, table(4, "a", "z", 5000)), 3), uint64(minOpenBytes+5000+26); got != want {
+	if got, want := reserve(append(many, table(4, "a", "z", 5000)), 3), uint64(bufferReserve+5000+26); got != want {
 		t.Errorf("with a table that spans them all: got %d, want %d", got, want)
 	}
-	if got := reserve(nil, 6); got != minOpenBytes {
+	if got := reserve(nil, 6); got != bufferReserve {
 		t.Errorf("an empty engine reserves %d", got)
 	}
 }

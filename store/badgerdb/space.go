@@ -3,6 +3,7 @@ package badgerdb
 import (
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"sync"
 
@@ -11,8 +12,12 @@ import (
 	"grapevine/store"
 )
 
-// minOpenBytes is the most that recovery may write: journals and logs, as new tables.
-const minOpenBytes = 3 * bufferBytes
+const (
+	// bufferReserve is the most that the buffers may still write: their journals, and the tables that they become.
+	bufferReserve = 3 * bufferBytes
+	// margin is never used. It is for the growth of a journal or the manifest, where a failed write would stop the engine.
+	margin = 4 << 20
+)
 
 // watermark makes the engine read-only before the file system is full. A write that
 // fails midway would stop it until a restart, which needs space too.
@@ -22,6 +27,7 @@ type watermark struct {
 	// reserve returns the bytes that the engine's background work may write, which must also be
 	// free. Nil means none.
 	reserve func() uint64
+	ballast ballast
 
 	mu       sync.Mutex
 	readOnly bool
@@ -74,17 +80,52 @@ func (w *watermark) check() (free uint64, readOnly bool) {
 	return free, w.readOnly
 }
 
-// enoughToOpen fails when recovery could fill the disk.
-func (w *watermark) enoughToOpen() error {
+// fits returns store.ErrNoSpace unless the file system can take so many more bytes.
+func (w *watermark) fits(bytes uint64) error {
 	free, err := w.measure()
 	if err != nil {
-		return fmt.Errorf("measure free space: %w", err)
+		return fmt.Errorf("measure free space: %w: %w", err, store.ErrNoSpace)
 	}
-	if need := min(w.min, minOpenBytes); free < need {
-		return fmt.Errorf("%d MiB are free and recovery may need %d; free some disk space: %w",
-			free>>20, need>>20, store.ErrNoSpace)
+	if free < bytes+margin {
+		return fmt.Errorf("%d MiB are free and %d are needed; free some disk space: %w", free>>20, (bytes+margin)>>20+1, store.ErrNoSpace)
 	}
 	return nil
+}
+
+// makeRoom is like fits, and gives up the ballast if necessary.
+func (w *watermark) makeRoom(bytes uint64) error {
+	if w.fits(bytes) == nil {
+		return nil
+	}
+	w.ballast.remove()
+	return w.fits(bytes)
+}
+
+// restoreBallast creates the ballast if it is missing, and that leaves the disk well above the watermark.
+func (w *watermark) restoreBallast() error {
+	if free, _ := w.check(); free < w.needed()+3*ballastBytes {
+		return nil
+	}
+	return w.ballast.create()
+}
+
+// recoveryBytes returns what opening dir writes before a lack of space is a plain error: Badger turns the logs of
+// format 1 into tables through memory maps. It also returns what the journals may add.
+func recoveryBytes(dir string) (logs, journals uint64) {
+	names, _ := fs.Glob(os.DirFS(dir), "*.mem") // the pattern is valid
+	for _, name := range names {
+		logs += diskBytes(filepath.Join(dir, name))
+	}
+	return logs, diskBytes(filepath.Join(dir, journalName(0))) + diskBytes(filepath.Join(dir, journalName(1)))
+}
+
+// sizeOf returns the size of dir's file system in bytes, or 0 if it is unknown.
+func sizeOf(dir string) uint64 {
+	var s unix.Statfs_t
+	if unix.Statfs(dir, &s) != nil {
+		return 0
+	}
+	return s.Blocks * uint64(s.Bsize)
 }
 
 // freeBytesIn returns a function that measures the space available to this user in dir's

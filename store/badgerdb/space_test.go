@@ -41,14 +41,13 @@ func TestUnreachableWatermarkNeverAllowsWrites(t *testing.T) {
 	}
 }
 
-func TestOpeningIsRefusedWhereRecoveryCouldFillTheDisk(t *testing.T) {
+func TestAWriteThatCouldFillTheDiskIsRefused(t *testing.T) {
 	t.Parallel()
-	w := &watermark{min: DefaultMinFreeBytes, measure: func() (uint64, error) { return minOpenBytes - 1, nil }}
-	if err := w.enoughToOpen(); !errors.Is(err, store.ErrNoSpace) || !strings.Contains(err.Error(), "free some disk space") {
+	w := &watermark{min: DefaultMinFreeBytes, measure: func() (uint64, error) { return margin + 100, nil }}
+	if err := w.makeRoom(101); !errors.Is(err, store.ErrNoSpace) || !strings.Contains(err.Error(), "free some disk space") {
 		t.Errorf("got %v, want ErrNoSpace and what to do", err)
 	}
-	w.measure = func() (uint64, error) { return minOpenBytes, nil }
-	if err := w.enoughToOpen(); err != nil {
+	if err := w.makeRoom(100); err != nil {
 		t.Error(err)
 	}
 }

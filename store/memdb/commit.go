@@ -48,6 +48,9 @@ func (db *DB) enqueue(r *request) error {
 	if db.closing || db.current.Load() == nil {
 		return store.ErrEngineClosed
 	}
+	if db.disk.low && !r.batch.Essential {
+		return store.ErrNoSpace
+	}
 	db.waiting = append(db.waiting, r)
 	if db.syncing == nil {
 		db.next()

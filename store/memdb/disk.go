@@ -31,6 +31,7 @@ type disk struct {
 	syncTime time.Duration
 	slow     time.Duration
 	full     bool
+	low      bool
 }
 
 // NewDisk returns an engine on an empty disk.
@@ -93,6 +94,13 @@ func (db *DB) Fill(full bool) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
 	db.disk.full = full
+}
+
+// FillToReserve is like Fill, but essential batches are still accepted.
+func (db *DB) FillToReserve(low bool) {
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	db.disk.low = low
 }
 
 // Crash ends the engine at once, like a killed process or a power failure. The group

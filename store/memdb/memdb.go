@@ -98,7 +98,7 @@ func (db *DB) Stats() store.EngineStats {
 	db.mu.Lock()
 	defer db.mu.Unlock()
 	stats := store.EngineStats{FreeBytes: math.MaxInt64, Commits: db.commits, Syncs: db.syncs}
-	if db.disk.full {
+	if db.disk.full || db.disk.low {
 		stats.FreeBytes, stats.ReadOnly = 0, true
 	}
 	if s := db.current.Load(); s != nil {

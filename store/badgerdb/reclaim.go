@@ -1,0 +1,100 @@
+package badgerdb
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"grapevine/store"
+	"grapevine/store/badgerdb/internal/workaround"
+)
+
+const (
+	// reclaimEvery is the shortest time between two rounds.
+	reclaimEvery = 5 * time.Second
+	// reclaimRest is the pause after a round, as a multiple of the time that it took.
+	reclaimRest = 10
+)
+
+// reclaimer frees the space of deleted rows while the disk is low. That space returns only when a compaction
+// brings the tombstones to the rows, and ordinary compactions are driven by the new writes that a full disk refuses.
+type reclaimer struct {
+	isClean atomic.Bool // nothing has been deleted since the last round began
+	flush   atomic.Bool // the next commit is to begin a new buffer
+	asked   chan chan error
+}
+
+func (r *reclaimer) note(group []*store.Batch) {
+	for _, b := range group {
+		if r.isClean.Load() && slices.ContainsFunc(b.Ops, func(op store.BatchOp) bool { return op.Delete }) {
+			r.isClean.Store(false)
+		}
+	}
+}
+
+func (r *reclaimer) takeFlush() bool { return r.flush.Load() && r.flush.Swap(false) }
+
+// watchSpace reclaims space and keeps the ballast, until the engine closes.
+func (db *DB) watchSpace() {
+	for pause := reclaimEvery; ; {
+		select {
+		case <-time.After(pause):
+		case <-db.closing:
+			return
+		}
+		began := time.Now()
+		err := db.space.restoreBallast()
+		if free, _ := db.space.check(); err == nil && free < 2*db.space.needed() && !db.reclaimer.isClean.Swap(true) {
+			if err = db.reclaim(); err != nil {
+				db.reclaimer.isClean.Store(false)
+			}
+		}
+		if err != nil {
+			db.log.Debug("could not reclaim or reserve disk space; will retry", "dir", db.dir, "error", err)
+		}
+		pause = max(reclaimEvery, reclaimRest*time.Since(began))
+	}
+}
+
+// reclaim moves the buffer to Badger, and has the compactor bring everything to the last level.
+func (db *DB) reclaim() error {
+	var version uint64
+	if newest := db.views.latest().layers[0]; newest.buffer != nil {
+		version = newest.version
+		db.reclaimer.flush.Store(true)
+		if err := db.commits.commit(context.Background(), &store.Batch{Essential: true}); err != nil {
+			return err
+		}
+	}
+	for db.views.oldest() < version { // the move is under way, or a view still sees the rows
+		select {
+		case <-time.After(10 * time.Millisecond):
+		case <-db.closing:
+			return errStopped
+		}
+	}
+	done := make(chan error, 1)
+	select {
+	case db.reclaimer.asked <- done:
+		return <-done
+	case <-db.closing:
+		return errStopped
+	}
+}
+
+// compactAll empties every level but the last. It stops early if level 0 needs the compactor.
+func (db *DB) compactAll() error {
+	for level := range db.badger.Opts().MaxLevels - 1 {
+		for len(workaround.Tables(db.badger, level)) > 0 {
+			if level > 0 && len(workaround.Tables(db.badger, 0)) >= db.badger.Opts().NumLevelZeroTables {
+				return errors.New("new writes need the compactor")
+			}
+			if err := db.compact(level, db.closing); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
