@@ -130,7 +130,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if deps.Keeper, err = openSecrets(cfg, deps.Secret, log); err != nil {
 		return err
 	}
-	db, err := badgerdb.Open(ctx, badgerdb.Config{Dir: cfg.StoreDir(), CacheBytes: cacheSizesOf(cfg).blocks, Log: log, Metrics: metrics})
+	db, err := badgerdb.Open(ctx, badgerdb.Config{Dir: cfg.StoreDir(), Ballast: filepath.Join(cfg.Data, "ballast"), CacheBytes: cacheSizesOf(cfg).blocks, Log: log, Metrics: metrics})
 	if err != nil {
 		return err
 	}

@@ -356,7 +356,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Self: n.deps.Transport.Self(), Engine: n.deps.Engine,
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
 		Cluster: &joining{Network: n.network, keeper: n.keeper}, Router: n.deps.Router, Yield: n.deps.Yield,
-		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
+		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, AutoWeight: n.autoWeight(), Zone: n.cfg.Zone, Edge: n.cfg.Edge,
 		Indexed: schema.Indexed, Cached: cached, Defaults: schema.Defaults, Stamp: schema.Stamp, Admit: n.version.Admit, Coordinated: n.coordinated,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
@@ -374,6 +374,14 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		n.parts.add("cluster bootstrap", until(n.bootstrap))
 	}
 	return nil
+}
+
+// autoWeight returns replica.Config.AutoWeight.
+func (n *Node) autoWeight() func(uint32) uint32 {
+	if n.cfg.Weight != config.AutoWeight {
+		return nil
+	}
+	return func(current uint32) uint32 { return config.WeightOfDisk(n.deps.Engine.Stats().SizeBytes, current) }
 }
 
 // startOperator starts serving operators, and other nodes that query this one on their behalf.

@@ -7,6 +7,8 @@ import "slices"
 type Defaults struct {
 	Reads Reads
 	Sync  Sync
+	// Essential rows are accepted on a full disk, like writes that do not enlarge the rows.
+	Essential bool
 }
 
 // Reads says when a read with consistency One asks a majority of the owners instead. If no majority is

@@ -79,6 +79,8 @@ type examination struct {
 	earlier []answer[client.Load]
 	// federation is what a visit through the public URL has found.
 	federation []client.Finding
+	// growth says how fast each node's disk is filling, by node ID.
+	growth map[string]diskGrowth
 }
 
 func examine(c *console, wait time.Duration, operates bool) (examination, error) {
@@ -100,7 +102,7 @@ func examine(c *console, wait time.Duration, operates bool) (examination, error)
 	if operates {
 		x.links = reportParts(x.overview, linksOf)
 	}
-	x.federation = checkFederation(c, wait)
+	x.federation, x.growth = checkFederation(c, wait), measureGrowth(c, wait)
 	return x, nil
 }
 
@@ -112,6 +114,7 @@ type diagnosis struct {
 	Checks    []string       `json:"checks"`        // checks that found nothing
 	Skipped   []string       `json:"not_looked_at"` // checks skipped without the operator token
 	Unchecked []string       `json:"not_seen"`      // nodes that were not checked because they do not respond
+	Disks     []diskForecast `json:"disks"`
 	Bundle    string         `json:"bundle,omitempty"`
 }
 
@@ -171,6 +174,10 @@ func (x examination) diagnose() diagnosis {
 		}
 		d.add(check.name, found)
 	}
+	d.Disks = x.forecasts()
+	for i, f := range d.Disks {
+		d.Disks[i].Text = names.In(f.Text)
+	}
 	d.Well = len(d.Findings) == 0
 	return d
 }
@@ -197,6 +204,9 @@ func (d diagnosis) print(c *console) {
 	for _, name := range d.Checks {
 		fmt.Fprintf(c.out, "%s %s\n", c.paint(green, "✓"), name)
 	}
+	for _, f := range d.Disks {
+		fmt.Fprintf(c.out, "- %s\n", f.Text)
+	}
 	for _, name := range d.Skipped {
 		fmt.Fprintf(c.out, "- %s: not checked, needs the operator token: add --secret-file FILE or --data DIR, or set GRAPEVINE_TOKEN\n", name)
 	}
@@ -216,7 +226,6 @@ func (d diagnosis) print(c *console) {
 
 // Thresholds of the checks.
 const (
-	lowDiskSpace     = 2 << 30         // bytes: below 256 MiB a node accepts no writes
 	sampleInterval   = 3 * time.Second // long enough for two one-second syncs, whenever the first began
 	slowSync         = 0.1             // seconds
 	minSlowSyncs     = 2               // a single slow sync may be a fluke
@@ -229,18 +238,6 @@ const (
 	logThreshold     = 1_000_000       // writes
 	warmUpTime       = 5 * time.Minute // uptime up to which backlogs are normal
 )
-
-func (x examination) fullDisks() (found []client.Finding) {
-	for _, a := range x.loads {
-		if free := a.value.Disk.FreeBytes; a.err == nil && free > 0 && free < lowDiskSpace {
-			found = append(found, client.Finding{
-				What: fmt.Sprintf("node %s has %s of disk space left; below 256 MiB it rejects writes", short(a.member.ID), size(int64(free))),
-				Do:   "free space in the file system of its --data, move it to a larger disk, or add a node (`grapevine ring plan --add 100 --secret-file FILE`)",
-			})
-		}
-	}
-	return found
-}
 
 // slowDisks finds disks that were slow between the two measurements. It ignores those
 // with too few syncs in that time to judge.

@@ -65,11 +65,12 @@ type Bucket struct {
 
 // Disk counts the syncs to disk since the start, and the space.
 type Disk struct {
-	Syncs       float64  `json:"syncs"`
-	SyncSeconds float64  `json:"sync_s" doc:"The sum of their durations."`
-	Buckets     []Bucket `json:"buckets" nullable:"false" doc:"Cumulative histogram of disk syncs."`
-	UsedBytes   float64  `json:"used_bytes"`
-	FreeBytes   float64  `json:"free_bytes"`
+	Syncs        float64  `json:"syncs"`
+	SyncSeconds  float64  `json:"sync_s" doc:"The sum of their durations."`
+	Buckets      []Bucket `json:"buckets" nullable:"false" doc:"Cumulative histogram of disk syncs."`
+	UsedBytes    float64  `json:"used_bytes"`
+	FreeBytes    float64  `json:"free_bytes"`
+	ReserveBytes float64  `json:"reserve_bytes,omitempty" doc:"With less free space, the node accepts no new data."`
 }
 
 // Waiting has the sizes of the backlogs.

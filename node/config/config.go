@@ -31,7 +31,7 @@ type Config struct {
 	SecretFile string   `name:"secret-file" placeholder:"FILE" help:"File with the cluster secret, 64 hex digits. Defaults to DIR/secret, which the first node of a cluster creates."`
 
 	Zone   string `name:"zone" placeholder:"NAME" help:"Failure domain of this node, such as a rack or a site. Copies are spread across zones. Restart the node to change it."`
-	Weight uint32 `name:"weight" default:"100" placeholder:"N" help:"The node's share of the data: 100 is the default, and 0 stores none. Restart the node to change it."`
+	Weight uint32 `name:"weight" default:"100" placeholder:"N" help:"The node's share of the data: 100 is the default, and 0 stores none. With auto it follows the size of the disk, 1 for each GiB; use that on all nodes or none. Restart the node to change it."`
 	Edge   bool   `name:"edge" help:"Run as an edge node, which serves all requests but stores only caches. It can be stopped at any time. Requires --join."`
 	Copies int    `name:"copies" default:"3" placeholder:"N" help:"Number of nodes that store each piece of data. The first node sets it for the whole cluster, and it cannot be changed."`
 

@@ -152,6 +152,11 @@ func (f field) text(c Config) string {
 		return strings.Join(v, ",")
 	case time.Duration:
 		return brief(v)
+	case uint32:
+		if v == AutoWeight {
+			return auto
+		}
+		return fmt.Sprint(v)
 	default:
 		return fmt.Sprint(v)
 	}
@@ -238,8 +243,8 @@ func (f field) set(c *Config, values []string) error {
 		at.SetInt(n)
 	case reflect.Uint32:
 		var n uint64
-		if n, err = strconv.ParseUint(word, 10, f.kind.Bits()); err != nil {
-			return fmt.Errorf("%q must be a whole number from 0 to %d", value, uint32(1<<32-1))
+		if n, err = parseWeight(word); err != nil {
+			return fmt.Errorf("%q must be a whole number from 0 to %d, or auto", value, MaxWeight)
 		}
 		at.SetUint(n)
 	}

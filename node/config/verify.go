@@ -63,7 +63,9 @@ func (v *verifier) addresses() {
 func (v *verifier) ring() {
 	c := v.config
 	v.check("zone", VerifyZone(c.Zone))
-	v.check("weight", VerifyWeight(c.Weight))
+	if c.Weight != AutoWeight {
+		v.check("weight", VerifyWeight(c.Weight))
+	}
 	v.wrong(c.Edge && len(c.Join) == 0, "edge", "needs --join: specify nodes of the cluster that this one should serve")
 	v.wrong(c.Copies < 1 || c.Copies > MaxCopies, "copies", "%d must be 1 to %d; 3 survives the loss of two disks", c.Copies, MaxCopies)
 	v.wrong(c.PartitionBits < 1 || c.PartitionBits > MaxPartitionBits, "partition-bits", "%d must be 1 to %d; 8 makes 256 partitions", c.PartitionBits, MaxPartitionBits)

@@ -310,11 +310,19 @@ func (w *walk) handOver(ctx context.Context, p store.Partition, strays []Held) e
 		w.failed.Add(int64(len(strays)))
 		return nil
 	}
+	// A full owner must not keep this node from dropping the blocks that it already has.
+	unsent := map[store.BlockID]bool{}
 	for _, owner := range owners {
 		lacking, err := w.s.lacking(ctx, owner, strays)
+		if err != nil {
+			lacking = strays
+		}
 		for _, h := range lacking {
 			if err == nil {
 				err = w.s.send(ctx, owner, h.ID)
+			}
+			if err != nil {
+				unsent[h.ID] = true
 			}
 		}
 		if ctx.Err() != nil {
@@ -322,14 +330,13 @@ func (w *walk) handOver(ctx context.Context, p store.Partition, strays []Held) e
 		}
 		if err != nil {
 			w.s.cfg.Log.Debug("could not hand off file blocks; will retry", "to", owner.Short(), "error", err)
-			w.failed.Add(int64(len(strays)))
-			return nil
 		}
 	}
-	if !w.final {
-		return nil
-	}
+	w.failed.Add(int64(len(unsent)))
 	for _, h := range strays {
+		if !w.final || unsent[h.ID] {
+			continue
+		}
 		if err := w.s.drop(h); err != nil {
 			return err
 		}

@@ -187,7 +187,7 @@ const trimChunk = 1024
 // SaveCursor implements store.ChangeLog. It also deletes the entries that all consumers with a
 // cursor have passed, unless they are retained for readers of store.Copies.
 func (l *changeLog) SaveCursor(ctx context.Context, consumer string, seq uint64) error {
-	var b store.Batch
+	b := store.Batch{Essential: true}
 	b.Put(metaKey(metaCursor+consumer), binary.BigEndian.AppendUint64(nil, seq))
 	for {
 		if err := l.trim(&b, consumer, seq); err != nil {
@@ -204,7 +204,7 @@ func (l *changeLog) SaveCursor(ctx context.Context, consumer string, seq uint64)
 		if len(b.Ops) < trimChunk {
 			return nil
 		}
-		b = store.Batch{}
+		b = store.Batch{Essential: true}
 		b.Put(metaKey(metaCursor+consumer), binary.BigEndian.AppendUint64(nil, seq))
 	}
 }

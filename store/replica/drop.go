@@ -60,7 +60,7 @@ func (s *Store) proofs(ids []store.Partition) (map[store.Partition]*causal.Vecto
 				return map[store.Partition]*causal.Vector{}, err
 			}
 			for i, id := range chunk {
-				if v := proved[id]; v != nil && (!answer.ready(id) || !answer.vectors[i].Covers(v)) {
+				if v := proved[id]; v != nil && (!answer.keeps(id) || !answer.vectors[i].Covers(v)) {
 					delete(proved, id)
 				}
 			}

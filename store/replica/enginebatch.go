@@ -34,6 +34,7 @@ type engineBatch struct {
 	touched  []touched   // by the last delta
 	named    []*staged   // rows of the last write or delta
 	staged   int         // estimated bytes of staged rows
+	growth   int         // the bytes by which it enlarges the rows, as far as those may not use the engine's reserve
 	clock    hlc.Timestamp
 	identity identity
 	then     []func() // called once the batch is durable
@@ -463,6 +464,7 @@ func (eb *engineBatch) finish(after uint64) error {
 	if eb.clock > 0 {
 		eb.out.Put(metaKey(metaClock), binary.BigEndian.AppendUint64(nil, uint64(eb.clock)))
 	}
+	eb.out.Essential = eb.growth <= 0 && eb.indexProgress == eb.s.indexProgress.Load()
 	if eb.out.Size() > maxCommit {
 		return store.ErrBatchTooLarge
 	}
@@ -486,6 +488,10 @@ func (eb *engineBatch) put(k store.Key, r *staged) {
 		eb.out.Delete(key)
 	}
 	change.bytes += int64(size - r.size)
+	// A copy that has fallen behind serves nobody, and would use up the reserve while the other owners take writes.
+	if size < r.size || !eb.s.cfg.Defaults(k.Family).Essential || !eb.s.partitions[eb.s.partitionOf(k.Slot)].ready() {
+		eb.growth += size - r.size
+	}
 	change.rows += one(size > 0) - one(r.size > 0)
 	change.marks += one(len(r.row.Removed) > 0) - one(r.marked)
 	switch {

@@ -12,7 +12,7 @@ import (
 func (h memberHost) PeerCaughtUp(peer p2p.NodeID, ps []store.Partition) bool {
 	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
 		answer, err := h.exchangeVectors(h.ctx, peer, chunk)
-		if err != nil || slices.ContainsFunc(chunk, func(p store.Partition) bool { return !answer.ready(p) }) {
+		if err != nil || slices.ContainsFunc(chunk, func(p store.Partition) bool { return !answer.keeps(p) }) {
 			return false
 		}
 	}

@@ -93,7 +93,7 @@ func (s *Store) loadIdentity() error {
 	s.clock = hlc.NewClock(s.cfg.Now, floor)
 	if id.replica == 0 {
 		id = identity{drawReplica(), true} // the disk has never been written
-		var b store.Batch
+		b := store.Batch{Essential: true}
 		b.Put(metaKey(metaReplica), binary.BigEndian.AppendUint64(nil, uint64(id.replica)))
 		if err := s.engine.Commit(s.ctx, &b); err != nil {
 			return fmt.Errorf("replica: writing identity: %w", err)

@@ -82,7 +82,7 @@ func (h memberHost) Install(v *ring.View) error {
 	if err := h.cfg.Cluster.Bind(v.Cluster().ID); err != nil {
 		return err
 	}
-	var b store.Batch
+	b := store.Batch{Essential: true}
 	b.Put(metaKey(metaView), v.Append(nil))
 	if err := h.engine.Commit(h.ctx, &b); err != nil {
 		return fmt.Errorf("ring view: %w", err)

@@ -44,7 +44,9 @@ type Config struct {
 	// requested from a member.
 	Found  *ring.Cluster
 	Weight uint32 // share of the data: 100 is an ordinary node, 0 owns nothing
-	Zone   string
+	// AutoWeight, if set, replaces Weight. It is asked every minute, with the weight in the ring, which is 0 at first.
+	AutoWeight func(current uint32) uint32
+	Zone       string
 	// Edge means that the node stays out of the ring and holds no hints: it only forwards requests
 	// to owners. It has no effect on a node that is already a member.
 	Edge bool
@@ -205,7 +207,7 @@ func Open(cfg Config) (*Store, error) {
 	s.outbox = newOutbox(uint64(s.clock.Now()))
 	var err error
 	s.membership, err = membership.Open(s.ctx, membership.Config{
-		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, Zone: cfg.Zone, Edge: cfg.Edge,
+		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge,
 		Transport: s.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members, Malformed: s.malformed, Log: cfg.Log,
 	})
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"slices"
+	"sync"
 
 	"github.com/zeebo/xxh3"
 
@@ -36,6 +37,7 @@ type vecsReply struct {
 	Vectors    [][]byte          `cbor:"1,keyasint"`           // the peer's, in the order asked
 	Ready      []store.Partition `cbor:"2,keyasint,omitempty"` // stored and caught up
 	Incomplete []store.Partition `cbor:"3,keyasint,omitempty"` // never complete
+	Full       []store.Partition `cbor:"4,keyasint,omitempty"` // stored and once complete, but behind for lack of disk space
 }
 
 // answer is a peer's state of some partitions.
@@ -47,6 +49,10 @@ type answer struct {
 
 // ready reports whether the peer stores a partition and has caught up with it.
 func (a *answer) ready(p store.Partition) bool { return slices.Contains(a.reply.Ready, p) }
+
+// keeps is like ready, but the peer may lack later writes because its disk is full. Two full nodes would
+// otherwise wait for each other before either could shed data.
+func (a *answer) keeps(p store.Partition) bool { return a.ready(p) || slices.Contains(a.reply.Full, p) }
 
 // incomplete returns the partitions of which the peer has never had a complete copy.
 func (a *answer) incomplete() []store.Partition { return a.reply.Incomplete }
@@ -115,6 +121,7 @@ func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsReque
 	}
 	var reply vecsReply
 	behind := kick{peer: peer}
+	isFull := sync.OnceValue(func() bool { return s.engine.Stats().ReadOnly })
 	for i, id := range request.Partitions {
 		if int(id) >= len(s.partitions) {
 			return vecsReply{}, wire.ErrMalformed
@@ -133,6 +140,8 @@ func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsReque
 		reply.Vectors = append(reply.Vectors, mine.Append(nil))
 		if s.stores(id) && p.ready() {
 			reply.Ready = append(reply.Ready, id)
+		} else if s.stores(id) && p.record().complete && isFull() {
+			reply.Full = append(reply.Full, id)
 		}
 		if !p.record().complete {
 			reply.Incomplete = append(reply.Incomplete, id)

@@ -73,7 +73,7 @@ var causes = []struct {
 	{store.ErrDurability, UnderReplicated, true, "the write is stored with %s and will replicate when the other owners return; do not repeat it without an Idempotency-Key"},
 	{store.ErrBehind, Behind, true, "no reachable owner has the writes in the Grapevine-Session token yet; try again, or omit the token to read possibly stale data"},
 	{store.ErrUncertain, Uncertain, true, "the node that accepted the write failed before it responded; check whether the write was stored, or repeat it with the same Idempotency-Key"},
-	{store.ErrNoSpace, NoSpace, true, "a node is low on disk space, so it rejects files first and then all writes; free some space there, or add a node"},
+	{store.ErrNoSpace, NoSpace, true, "a node is low on disk space, so it rejects files first and then all new data, but not deletions; free some space there, or add a node"},
 	{store.ErrConflict, Overloaded, true, "too many requests are changing the same data at once; try again later"},
 	{store.ErrOverloaded, Overloaded, true, "too many writes are waiting; try again later"},
 	{store.ErrUnavailable, Unavailable, true, "no owner of the data can be reached; try again later or try another node"},

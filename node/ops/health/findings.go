@@ -160,11 +160,16 @@ func (s Reports) Holds(id string, partition int) bool {
 	})
 }
 
+// DiskAdvice is the advice for a disk that is full, or will be.
+const DiskAdvice = "free space in the file system of its --data, or enlarge it. Or move data away: add a node (`grapevine join-token --secret-file FILE`), " +
+	"then restart this one with a lower --weight, or with --weight 0 to move everything"
+
 // lackedBySilent reports whether all owners without a complete copy are nodes that do not
-// answer.
+// answer, or have a full disk. Both are reported separately.
 func (s Reports) lackedBySilent(partition int, owners []string) bool {
 	return len(owners) > 0 && !slices.ContainsFunc(owners, func(owner string) bool {
-		return !s.Holds(owner, partition) && s.answers(owner)
+		isFull := slices.ContainsFunc(s.Nodes, func(v View) bool { return v.Member.ID == owner && v.Health.Engine.ReadOnly })
+		return !s.Holds(owner, partition) && s.answers(owner) && !isFull
 	})
 }
 

@@ -94,7 +94,7 @@ func rank(f apitypes.Finding) int {
 func (s Reports) notes() []string {
 	notes := []string{}
 	if n := s.active(); n > 0 && n < s.Ring.Copies {
-		notes = append(notes, fmt.Sprintf("%s cannot keep %d copies: start more nodes with --join to survive the loss of a disk.", Count(n, "node"), s.Ring.Copies))
+		notes = append(notes, fmt.Sprintf("%s cannot keep %d copies: to survive the loss of a disk, add nodes with `grapevine join-token --secret-file FILE`.", Count(n, "node"), s.Ring.Copies))
 	}
 	if mix := s.Mixed(); len(mix) > 0 {
 		notes = append(notes, "version mix: "+strings.Join(mix, "; ")+

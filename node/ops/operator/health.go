@@ -176,6 +176,9 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 		}
 	}
 	explained := []string{aboutToFound, leaving, left, draining}
+	if h.Engine.ReadOnly { // waiting would not help
+		explained = append(explained, joining, catchingUp)
+	}
 	if doubt := s.cfg.Founding.Doubt(); doubt != nil && !s.unjoined() {
 		severity := apitypes.HealthDegraded
 		if doubt.Unready {
@@ -197,10 +200,10 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 			Do:   "remove it with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, and start it with --edge and an empty --data; or start it without --edge",
 		})
 	}
-	if behind := h.Partitions.Owned - h.Partitions.CaughtUp; behind > 0 {
+	if behind := h.Partitions.Owned - h.Partitions.CaughtUp; behind > 0 && !h.Engine.ReadOnly {
 		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
 			What: fmt.Sprintf("%d of %d partitions are catching up", behind, h.Partitions.Owned),
-			Do:   "wait until they are equal",
+			Do:   "wait",
 		})
 	}
 	for _, a := range down {
@@ -221,8 +224,8 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 	for _, p := range s.cfg.Problems() {
 		worse(p.Severity, p)
 	}
-	if h.Engine.ReadOnly {
-		worse(apitypes.HealthFailing, apitypes.HealthProblem{What: "the disk is nearly full: this node is rejecting writes", Do: "free space in the file system of --data"})
+	if h.Engine.ReadOnly && h.Partitions.Owned+h.Partitions.Coming > 0 {
+		worse(apitypes.HealthFailing, apitypes.HealthProblem{What: "the disk is nearly full: this node is rejecting writes", Do: health.DiskAdvice})
 	}
 }
 

@@ -30,7 +30,7 @@ func (s *Service) Load(context.Context) (apitypes.Load, error) {
 		Writes: f.sum("grapevine_replica_applied_writes_total"),
 		Disk: apitypes.Disk{
 			Syncs: float64(engine.Syncs), SyncSeconds: syncs.seconds, Buckets: syncs.buckets,
-			UsedBytes: float64(engine.DiskBytes), FreeBytes: float64(engine.FreeBytes),
+			UsedBytes: float64(engine.DiskBytes), FreeBytes: float64(engine.FreeBytes), ReserveBytes: float64(engine.NeedBytes),
 		},
 		Waiting: apitypes.Waiting{
 			Fanout: f.sum("grapevine_fanout_pending_changes"), Search: f.sum("grapevine_search_lag_changes"),

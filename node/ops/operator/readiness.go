@@ -149,6 +149,10 @@ const (
 
 	cutOff = "this edge node cannot reach any storage node; check that the --join nodes are running"
 
+	joining = "the node is joining: it is copying its share of the data from the other nodes"
+
+	catchingUp = "the node is catching up with the other owners of its data"
+
 	indexing = "the node is waiting for the search index and trends to be built"
 
 	draining = "the node is draining before it stops; try another node"
@@ -195,9 +199,9 @@ func (s *Service) storeReady() (bool, string) {
 	case s.ringState() == ring.Gone.String():
 		return false, left
 	case s.ringState() != ring.Active.String():
-		return false, "the node is joining: it is copying its share of the data from the other nodes"
+		return false, joining
 	case !s.cfg.Store.Active() && !s.coveredByPeers():
-		return false, "the node is catching up with the other owners of its data"
+		return false, catchingUp
 	case !s.reachesOwner() && !s.completePartitions().any():
 		return false, "this node stores no data and cannot reach any node that does; check that the other nodes are running"
 	}

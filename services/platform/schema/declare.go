@@ -31,6 +31,9 @@ type Kind struct {
 	Sync store.Sync
 	// Reads says when one owner's answer is not enough.
 	Reads store.Reads
+	// Essential rows are written on a full disk too, because they are needed to log in, to delete, or to change the cluster.
+	// Derived rows always are, so that fan-out can finish what was accepted.
+	Essential bool
 	// Prefetched rows affect how every page looks to their account: see ReaderRows.
 	Prefetched bool
 	// Stream is Published for rows that many accounts read, and Announced for lists that live streams follow. Cached

@@ -87,10 +87,10 @@ var (
 	FieldNoticeText   = field(Field{Number: 4, Name: "excerpt"}, FamilyNotice)
 
 	FamilyRevoked = family(Kind{Number: 10, Name: "revoked tokens", Key: Parts{userID("user"), label("token")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Essential: true,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(secret), Access: Restricts})
 	FamilyLogIn = family(Kind{Number: 14, Name: "log-ins", Key: Parts{userID("user"), label("token")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Essential: true,
 		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})
 	FieldExpires      = field(Field{Number: 1, Name: "expiry"}, FamilyLogIn)                         // of the latest token
 	FieldTokenDigests = field(Field{Number: 2, Name: "digests of tokens"}, FamilyLogIn, FamilyGrant) // of the latest ones
@@ -139,6 +139,6 @@ var (
 		Origin: source, Lifetime: never, Handler: nobody, Sync: store.Sync{Put: true},
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyGrant = family(Kind{Number: 117, Name: "authorized apps", Key: Parts{userID("user"), label("token")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true, Essential: true,
 		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})
 )

@@ -14,14 +14,14 @@ var (
 // The certificate of --acme and the orders for it, encrypted.
 var (
 	FamilyCertificate = family(Kind{Number: 125, Name: "TLS certificates", Key: Parts{label("community"), label("part"), label("scope"), label("number")},
-		Origin: source, Lifetime: never, Handler: nobody,
+		Origin: source, Lifetime: never, Handler: nobody, Essential: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral})
 )
 
 // The secrets that the cluster had before one, encrypted with that one.
 var (
 	FamilyKeyring = family(Kind{Number: 126, Name: "earlier cluster secrets", Key: Parts{label("community"), label("secret")},
-		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Essential: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral})
 )
 

@@ -20,7 +20,7 @@ var (
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
 		Export: notExported(ofModerators), Restore: notRestored(maybeResolved), Feed: notFed(ofModerators), Access: Neutral})
 	FamilyAction = family(Kind{Number: 82, Name: "moderator actions", Key: Parts{label("action")},
-		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Indexed: true,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Indexed: true, Essential: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FieldSanctions = field(Field{Number: 1, Name: "sanctions", Feature: safeAdditions}, FamilyAction) // those that it imposes or lifts: see Sanctions
 

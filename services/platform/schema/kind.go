@@ -43,7 +43,7 @@ func Cached(f store.Family) bool { return kinds[f].Cached }
 
 // Defaults returns Kind.Reads and Kind.Sync.
 func Defaults(f store.Family) store.Defaults {
-	return store.Defaults{Reads: kinds[f].Reads, Sync: kinds[f].Sync}
+	return store.Defaults{Reads: kinds[f].Reads, Sync: kinds[f].Sync, Essential: kinds[f].Essential || !kinds[f].IsSource()}
 }
 
 // NewCache returns a cache of the given size for values that are computed from the rows of an account

@@ -112,6 +112,7 @@ func (w *world) speedUp() (restore func()) {
 	w.net.SetAll(simnet.Conditions{MinDelay: minDelay, MaxDelay: healedDelay})
 	for _, p := range w.peers {
 		p.disk.Fill(false)
+		p.disk.FillToReserve(false)
 		p.blocks.Fill(false)
 		p.disk.Slow(0)
 	}

@@ -72,7 +72,8 @@ func (w *world) free(a Action) { w.setFull(a, false) }
 
 func (w *world) setFull(a Action, full bool) {
 	if p := w.peer(a.Node); p != nil {
-		p.disk.Fill(full)
+		p.disk.FillToReserve(full)
+		p.disk.Fill(full && a.Node%2 == 0) // the reserve is used up too
 		p.blocks.Fill(full)
 	}
 }

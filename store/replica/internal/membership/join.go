@@ -21,7 +21,7 @@ func (mg *Manager) Found(cluster ring.Cluster) error {
 	v := ring.NewView(cluster)
 	v.Set(ring.Member{
 		Node: mg.cfg.Self, Replica: mg.node.Replica(), State: ring.Active,
-		Weight: mg.cfg.Weight, Zone: mg.cfg.Zone, Epoch: 1,
+		Weight: mg.weight(0), Zone: mg.cfg.Zone, Epoch: 1,
 	})
 	return mg.adopt(v)
 }
@@ -105,8 +105,8 @@ func (mg *Manager) advance() (again time.Duration, err error) {
 		}
 		m.State = ring.Gone
 		mg.cfg.Log.Info("handoff complete: no longer in the ring")
-	case m.Replica != replica || m.Weight != mg.cfg.Weight || m.Zone != mg.cfg.Zone:
-		mg.cfg.Log.Info("updating this node's ring entry", "replica", replica, "weight", mg.cfg.Weight, "zone", mg.cfg.Zone,
+	case m.Replica != replica || m.Weight != mg.weight(m.Weight) || m.Zone != mg.cfg.Zone:
+		mg.cfg.Log.Info("updating this node's ring entry", "replica", replica, "weight", mg.weight(m.Weight), "zone", mg.cfg.Zone,
 			"old weight", m.Weight, "old zone", m.Zone)
 		m.Epoch++
 		mg.describe(&m)
@@ -125,7 +125,15 @@ func (mg *Manager) advance() (again time.Duration, err error) {
 
 // describe sets the fields of a ring entry that come from this node.
 func (mg *Manager) describe(m *ring.Member) {
-	m.Replica, m.Weight, m.Zone = mg.node.Replica(), mg.cfg.Weight, mg.cfg.Zone
+	m.Replica, m.Weight, m.Zone = mg.node.Replica(), mg.weight(m.Weight), mg.cfg.Zone
+}
+
+// weight returns the weight that this node should have.
+func (mg *Manager) weight(current uint32) uint32 {
+	if mg.cfg.AutoWeight != nil {
+		return mg.cfg.AutoWeight(current)
+	}
+	return mg.cfg.Weight
 }
 
 // Active reports whether this node is an active member that has caught up, or an edge node

@@ -81,9 +81,10 @@ type Config struct {
 	Malformed func(from p2p.NodeID, err error) error
 	Log       *slog.Logger
 
-	Weight uint32
-	Zone   string
-	Edge   bool // the node learns the view but does not join
+	Weight     uint32
+	AutoWeight func(current uint32) uint32 // replaces Weight, if it is set
+	Zone       string
+	Edge       bool // the node learns the view but does not join
 }
 
 // Manager maintains a node's ring view and its own entry in it. It is safe for concurrent use.
