@@ -206,6 +206,7 @@ func (s *Store) inEngineBatch(fn func(*engineBatch) error) error {
 // finishGroup replicates the committed writes and notifies all waiting callers.
 func (s *Store) finishGroup(group []work, err error, span *watermark.Span) {
 	if errors.Is(err, store.ErrNoSpace) {
+		s.lackedSpace.Store(new(time.Now()))
 		s.markMissedWrites(group)
 	} else if err != nil {
 		s.log.Error("commit failed", "error", err, "work", len(group))

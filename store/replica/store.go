@@ -144,7 +144,8 @@ type Store struct {
 
 	queue         chan queued
 	room          *semaphore.Weighted
-	submitting    sync.RWMutex // read-locked while queueing; locked once, to refuse what is queued
+	lackedSpace   atomic.Pointer[time.Time] // when a commit last did
+	submitting    sync.RWMutex              // read-locked while queueing; locked once, to refuse what is queued
 	keyFilter     keyFilter
 	indexProgress atomic.Pointer[indexProgress]
 	spare         *engineBatch // the previous engine batch, whose memory the next one reuses

@@ -205,7 +205,8 @@ func (s *Store) syncAroundUnreachable(except p2p.NodeID) {
 // syncPause returns the time from one round to the next. It varies in steps of a fifth, so that it
 // ends when the failure detector wakes too.
 func (s *Store) syncPause(last time.Time) time.Duration {
-	if !s.allCaughtUp() {
+	refused := s.lackedSpace.Load()
+	if isFull := refused != nil && time.Since(*refused) < 2*s.cfg.SyncEvery; !isFull && !s.allCaughtUp() {
 		return catchUpInterval
 	}
 	fifth := s.cfg.SyncEvery / 5
@@ -281,10 +282,10 @@ func (s *Store) round(peer p2p.NodeID) error {
 		s.noteEqual(peer, shared[i:i+1], digests[i:i+1])
 		s.noteCovered(peer, shared[i:i+1], generations[i:i+1], reply.Incomplete)
 	}
-	if err := s.reconcileAll(peer, differing); err != nil {
+	if err = s.reconcileAll(peer, differing); err != nil && !errors.Is(err, store.ErrNoSpace) {
 		return err
 	}
-	return s.handOver(peer, place)
+	return errors.Join(err, s.handOver(peer, place))
 }
 
 // sendDigest sends the digest that opens a round and records whether the peer answers.

@@ -8,7 +8,7 @@ import (
 // Accounts and their names.
 var (
 	FamilyUser = family(Kind{Number: 1, Name: "account", Key: Parts{userID("user")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Indexed: true, Cached: true, Stream: store.Published,
+		Origin: source, Lifetime: withAccount, Handler: leader, Indexed: true, Cached: true, Stream: store.Published, Essential: true,
 		Export: imported, Restore: notRestored(firstStep), Feed: Feed{Type: social.TypeUser, Public: true}, Access: ByField})
 	FieldDisplayName        = field(Field{Number: 1, Name: "display name"}, FamilyUser)
 	FieldBio                = field(Field{Number: 2, Name: "bio"}, FamilyUser)
@@ -51,7 +51,7 @@ var (
 	FieldSpelledName        = field(Field{Number: 92, Name: "username with capitals"}, FamilyUser) // FieldUsername with its capitals, if it has any
 
 	FamilyCredential = family(Kind{Number: 2, Name: "credential", Key: Parts{userID("user")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Sync: store.Sync{Update: true}, Cached: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: store.Sync{Update: true}, Cached: true, Essential: true,
 		Export: notImported("only the email address is exported, and setting it needs the password"), Restore: notRestored(firstStep), Feed: notFed(secret), Access: Grants})
 	FieldGone          = field(Field{Number: 1, Name: "deleted"}, FamilyCredential, FamilyAuthorPost) // see Gone
 	FieldHash          = field(Field{Number: 2, Name: "password hash"}, FamilyCredential)
