@@ -66,13 +66,13 @@ func (t *transport) acceptStreams() {
 	}
 }
 
-// handleStream reads the request on a stream. It answers kindIdentity and questions about revocations itself,
+// handleStream reads the request on a stream. It answers guests and Grapevine's own questions itself,
 // and passes all others on to memberlist.
 func (t *transport) handleStream(conn net.Conn, release func()) {
 	defer t.closeAtStop(conn)()
 	_ = conn.SetDeadline(time.Now().Add(streamTimeout))
 	message, head, err := t.receive(conn, requestAD())
-	answered := errors.Is(err, errSealBroken) && t.answerRevoked(conn, head)
+	answered := errors.Is(err, errSealBroken) && (t.serveGuest(conn, head) || t.answerRevoked(conn, head))
 	if errors.Is(err, errSealBroken) && !answered {
 		t.noteCaller(conn)
 	}
@@ -87,6 +87,9 @@ func (t *transport) handleStream(conn net.Conn, release func()) {
 		if reply := t.answerIdentity(message); reply != nil {
 			_, _ = t.send(conn, reply, replyAD(head))
 		}
+	case message[0] == kindAddress:
+		_ = conn.SetDeadline(time.Now().Add(2 * streamTimeout))
+		_, _ = t.send(conn, t.answerAddress(conn.RemoteAddr(), message), replyAD(head))
 	case checkStream(message) != nil:
 		t.metrics.refused.WithLabelValues(refusedMalformed).Inc()
 	default:
@@ -98,6 +101,26 @@ func (t *transport) handleStream(conn net.Conn, release func()) {
 		}
 	}
 	_ = conn.Close()
+}
+
+// guests serves the callers that lack the secret, and begin with a greeting.
+type guests struct {
+	greeting string
+	serve    func(context.Context, net.Conn)
+}
+
+// HandleGuests passes the streams that begin with a greeting of 44 bytes to serve. They count as unauthenticated until it returns.
+func (s *Swim) HandleGuests(greeting string, serve func(context.Context, net.Conn)) {
+	s.transport.guests.Store(&guests{greeting, serve})
+}
+
+func (t *transport) serveGuest(conn net.Conn, head []byte) bool {
+	g := t.guests.Load()
+	if g == nil || string(head) != g.greeting {
+		return false
+	}
+	g.serve(t.ctx, conn)
+	return true
 }
 
 // closeAtStop closes conn when the transport stops, so that a slow client does not delay the

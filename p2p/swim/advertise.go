@@ -65,13 +65,19 @@ func (s *Swim) isOwnName(host string) bool {
 	return name != "" && strings.EqualFold(host, name)
 }
 
+// followAddress keeps the advertised address current, until the node leaves or closes.
+func (s *Swim) followAddress() {
+	host := s.advertisedHost()
+	if _, err := netip.ParseAddr(host); host != "" && err != nil {
+		s.followName(host)
+	} else if !s.ownAddress().Addr().IsLoopback() {
+		s.followNAT()
+	}
+}
+
 // followName keeps the advertised address among those of the advertised name, until the node leaves
 // or closes. A name that does not resolve changes nothing.
-func (s *Swim) followName() {
-	host := s.advertisedHost()
-	if _, err := netip.ParseAddr(host); host == "" || err == nil {
-		return
-	}
+func (s *Swim) followName(host string) {
 	for {
 		select {
 		case <-time.After(lookupInterval):
@@ -147,6 +153,9 @@ func (s *Swim) describe() (err error) {
 	defer s.own.Unlock()
 	addrs := s.cfg.Addrs
 	addrs.Gossip = s.address.String()
+	if data, err := netip.ParseAddrPort(addrs.P2P); err == nil && s.cfg.IsGuessed && data.Addr().String() == s.advertisedHost() {
+		addrs.P2P = netip.AddrPortFrom(s.address.Addr(), data.Port()).String()
+	}
 	s.meta, err = signMeta(s.cfg.Key, s.label(), s.cfg.Self, description{addrs, s.boot, s.cfg.Name, s.cfg.Edge, release})
 	return err
 }

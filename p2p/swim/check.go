@@ -25,6 +25,8 @@ const (
 	kindError        = 13
 	// kindIdentity is Grapevine's own identity query; see duplicate.go.
 	kindIdentity = 200
+	// kindAddress asks for the caller's address; see nat.go.
+	kindAddress = 210
 )
 
 // minNodeState is less than the encoded size of any member in memberlist's state,

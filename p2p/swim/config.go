@@ -43,6 +43,8 @@ type Config struct {
 	// Listen is on all interfaces. Without a port, or with port 0, the bound port is used.
 	// The node follows a host name to its new address.
 	Advertise string
+	// IsGuessed means that the operator has not chosen Advertise, so the node may replace it by the address that others see.
+	IsGuessed bool
 	// Fallback is an IP address of this machine. It stands in for an Advertise that begins with
 	// Name, until that resolves.
 	Fallback string

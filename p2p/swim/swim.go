@@ -41,8 +41,9 @@ type Swim struct {
 	wake        chan struct{} // capacity 1: members changed
 	accusations chan struct{} // capacity 1: a member was spared
 
-	following sync.WaitGroup // of followName
-	events    *events        // of list; only followName uses it after the start
+	following sync.WaitGroup // of followAddress
+	events    *events        // of list; only followAddress uses it after the start
+	problem   atomic.Pointer[addressProblem]
 
 	own     sync.RWMutex // guards the following, which change when the node moves; see advertise.go
 	address netip.AddrPort
@@ -109,7 +110,7 @@ func newOn(ctx context.Context, cfg Config, n network) (*Swim, error) {
 		s.cancel()
 		return nil, err
 	}
-	s.following.Go(s.followName)
+	s.following.Go(s.followAddress)
 	s.wg.Go(s.rejoin)
 	s.wg.Go(s.runTasks)
 	s.wg.Go(s.watchRevocation)
@@ -128,7 +129,7 @@ func (s *Swim) start(ctx context.Context, n network) error {
 	}
 	s.transport, err = newTransport(listen[0], transportConfig{
 		network: n, port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: s.sealer, metrics: s.metrics, blocked: s.isBlocked, answerIdentity: s.answer,
-		answerRevoked: s.answerRevoked, allowance: s.allowance, recordRoundTrip: s.recordRoundTrip,
+		answerAddress: s.answerAddress, answerRevoked: s.answerRevoked, allowance: s.allowance, recordRoundTrip: s.recordRoundTrip,
 	})
 	if err != nil {
 		return err

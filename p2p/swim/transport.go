@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -40,6 +41,7 @@ type transport struct {
 	limiter       streamLimiter
 	failing       rate.Sometimes
 	callers       callers
+	guests        atomic.Pointer[guests]
 	callerWarning rate.Sometimes
 	packets       chan *memberlist.Packet
 	streams       chan net.Conn
@@ -56,9 +58,10 @@ type transportConfig struct {
 	sealer          func() sealer
 	metrics         metrics
 	blocked         func(memberlist.Address) bool
-	answerIdentity  func(question []byte) (answer []byte) // see duplicate.go
-	answerRevoked   func(conn net.Conn, head []byte) bool // see revocation.go
-	allowance       func(p2p.NodeID) time.Duration        // see distance.go
+	answerIdentity  func(question []byte) (answer []byte)       // see duplicate.go
+	answerAddress   func(from net.Addr, question []byte) []byte // see nat.go
+	answerRevoked   func(conn net.Conn, head []byte) bool       // see revocation.go
+	allowance       func(p2p.NodeID) time.Duration              // see distance.go
 	recordRoundTrip func(p2p.NodeID, time.Duration)
 }
 
