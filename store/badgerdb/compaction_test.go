@@ -305,7 +305,7 @@ func TestAnOpenViewOutlastsCompactions(t *testing.T) {
 
 func TestAMoveWaitsForRoomUnlessTheEngineCloses(t *testing.T) {
 	t.Parallel()
-	db := &DB{badger: smallTree(t, t.TempDir()), views: newViews(maxLevel0), log: slog.New(slog.DiscardHandler)}
+	db := &DB{space: &watermark{measure: freeBytesIn(".")}, badger: smallTree(t, t.TempDir()), views: newViews(maxLevel0), log: slog.New(slog.DiscardHandler)}
 	for version := range uint64(maxLevel0) {
 		must(t, move(db.badger, timelineLayer(version+1, 10)))
 	}

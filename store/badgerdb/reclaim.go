@@ -1,6 +1,7 @@
 package badgerdb
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -45,7 +46,7 @@ func (db *DB) watchSpace() {
 			return
 		}
 		began := time.Now()
-		err := db.space.restoreBallast()
+		err := cmp.Or(db.space.makeRoom(0), db.space.restoreBallast()) // the node's other files need room too
 		if free, _ := db.space.check(); err == nil && free < 2*db.space.needed() && !db.reclaimer.isClean.Swap(true) {
 			if err = db.reclaim(); err != nil {
 				db.reclaimer.isClean.Store(false)

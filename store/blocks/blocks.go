@@ -55,7 +55,11 @@ type Store struct {
 	missing   atomic.Int64 // see Missing
 	needsPass atomic.Bool  // a block must be fetched or repaired, so Run should start a pass soon
 
-	unreadable unreadable
+	// unfetched is a block that the last pass could not copy. Passes back off, so this one shows when space or a node is back.
+	unfetched atomic.Pointer[store.BlockID]
+
+	unreadable blockSet // their last read failed
+	lost       blockSet // see Lost
 
 	mu         sync.Mutex
 	leave      *ring.Ring // the placement after this node has left; nil unless it is leaving
@@ -125,6 +129,7 @@ func (s *Store) putLocal(id store.BlockID, data []byte) error {
 		return err
 	}
 	s.unreadable.remove(id)
+	s.forgetLoss(id)
 	if !had {
 		s.metrics.count(id, 1, int64(len(data)))
 	}

@@ -23,6 +23,8 @@ func (s *Store) Get(ctx context.Context, id store.BlockID) ([]byte, error) {
 	data, err := s.fetch(ctx, id)
 	if err == nil {
 		s.cfg.Cache.Put(id, data)
+	} else if errors.Is(err, store.ErrNotFound) && !s.lost.has(id) {
+		s.needsPass.Store(true) // so that the loss is reported
 	}
 	if errors.Is(err, store.ErrNotFound) && !errors.Is(local, store.ErrNotFound) && !isDamaged(local) {
 		return nil, fmt.Errorf("block %s: %w: %w", id, store.ErrUnavailable, local) // the only copy is not lost

@@ -46,7 +46,7 @@ type passRequest struct {
 func (s *Store) Run(ctx context.Context) {
 	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
-	var reachableSince, began, due time.Time
+	var reachableSince, began, probed, due time.Time
 	var last uint64
 	retry := passRetry
 	for {
@@ -70,11 +70,17 @@ func (s *Store) Run(ctx context.Context) {
 		if s.needsPass.Swap(false) && due.After(now.Add(passRetry)) {
 			due = now.Add(passRetry)
 		}
+		if id := s.unfetched.Load(); id != nil && now.Sub(probed) >= passRetry {
+			if probed = now; s.obtain(ctx, *id) == nil {
+				due = now
+			}
+		}
 		ringChanged := r.Digest() != last
 		if !ringChanged && now.Before(due) && (!kicked || now.Sub(began) < kickPause) {
 			continue
 		}
 		s.updateReserve()
+		s.unfetched.Store(nil)
 		last, began = r.Digest(), now
 		if s.pass(ctx, r, now.Sub(reachableSince) >= minReachableTime) {
 			due, retry = now.Add(passEvery), passRetry
@@ -151,7 +157,15 @@ func (s *Store) pass(ctx context.Context, r *ring.Ring, mayRemove bool) bool {
 			return false
 		}
 	}
+	for _, id := range s.lost.all() {
+		s.lost.remove(id)
+	}
 	s.missing.Store(w.missing.Load())
+	for _, id := range w.lost.all() {
+		if s.lost.add(id) && s.cfg.Disk.Has(id) {
+			s.forgetLoss(id)
+		}
+	}
 	if w.failed.Load() > 0 {
 		s.cfg.Log.Debug("could not copy some file blocks; will retry", "blocks", w.failed.Load())
 		return false
@@ -166,7 +180,7 @@ func (s *Store) pass(ctx context.Context, r *ring.Ring, mayRemove bool) bool {
 
 // Missing returns the number of referenced blocks that this node should have but could not fetch in
 // its last pass.
-func (s *Store) Missing() int64 { return s.missing.Load() }
+func (s *Store) Missing() int64 { return max(0, s.missing.Load()) }
 
 // walk is a pass over all blocks.
 type walk struct {
@@ -177,6 +191,7 @@ type walk struct {
 	mayRemove bool
 	failed    atomic.Int64 // blocks that could not be copied because nodes are unreachable or full
 	missing   atomic.Int64 // referenced blocks that no reachable node has, or whose fetch failed
+	lost      blockSet
 
 	ahead []store.BlockID // referenced blocks that were read ahead
 	next  store.BlockID   // the ID at which reading continues
@@ -280,6 +295,9 @@ func (w *walk) fetch(ctx context.Context, id store.BlockID) error {
 		return nil
 	case !errors.Is(err, store.ErrNotFound):
 		w.failed.Add(1)
+		w.s.unfetched.Store(&id)
+	default:
+		w.lost.add(id)
 	}
 	w.missing.Add(1)
 	return nil
@@ -387,6 +405,8 @@ func (s *Store) Changed(ctx context.Context, ids []store.BlockID) error {
 				}
 				return ctx.Err()
 			})
+		case !isUsed && !has:
+			s.forgetLoss(id)
 		case !isUsed && has:
 			if err := s.cfg.Disk.Renew(id); err != nil {
 				s.cfg.Log.Debug("a block may be removed early", "block", id, "error", err)

@@ -2,6 +2,8 @@ package blocks
 
 import (
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 
 	"grapevine/store"
@@ -40,21 +42,21 @@ func (s *Store) stillUnreadable(id store.BlockID) bool {
 
 func isDamaged(err error) bool { return errors.Is(err, errDamaged) }
 
-// maxUnreadable is the maximum size of the set of unreadable blocks. The next scrub finds those
+// maxSet is the maximum size of a blockSet. The next scrub or pass finds those
 // that did not fit.
-const maxUnreadable = 4096
+const maxSet = 4096
 
-// unreadable is the set of blocks whose last read failed. The zero value is empty.
-type unreadable struct {
+// blockSet is a bounded set of blocks. The zero value is empty.
+type blockSet struct {
 	mu  sync.Mutex
 	ids map[store.BlockID]bool
 }
 
 // add reports whether the block is new in the set.
-func (u *unreadable) add(id store.BlockID) bool {
+func (u *blockSet) add(id store.BlockID) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.ids[id] || len(u.ids) >= maxUnreadable {
+	if u.ids[id] || len(u.ids) >= maxSet {
 		return false
 	}
 	if u.ids == nil {
@@ -64,14 +66,32 @@ func (u *unreadable) add(id store.BlockID) bool {
 	return true
 }
 
-func (u *unreadable) remove(id store.BlockID) {
+func (u *blockSet) remove(id store.BlockID) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	delete(u.ids, id)
 }
 
-func (u *unreadable) has(id store.BlockID) bool {
+func (u *blockSet) has(id store.BlockID) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.ids[id]
+}
+
+func (u *blockSet) all() []store.BlockID {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return slices.SortedFunc(maps.Keys(u.ids), compare)
+}
+
+// Lost returns some or all of the referenced blocks that this node should have, and of which every node has said that it lacks them.
+func (s *Store) Lost() []store.BlockID { return s.lost.all() }
+
+// forgetLoss records that a block is back, or no longer needed.
+func (s *Store) forgetLoss(id store.BlockID) {
+	if s.lost.has(id) {
+		s.lost.remove(id)
+		s.missing.Add(-1)
+		s.needsPass.Store(true) // there may be more than the set holds
+	}
 }
