@@ -64,6 +64,8 @@ type Header struct {
 	// Files is set if the archive also includes file content. Releases without file support cannot
 	// read such an archive.
 	Files bool `cbor:"7,keyasint,omitempty"`
+	// Secret is the ID of the cluster's secret, which a restore needs for logins and keys. Earlier releases leave it out.
+	Secret string `cbor:"8,keyasint,omitempty"`
 }
 
 // Shared reports whether the file content is in blocks that the archive shares with others.
@@ -121,6 +123,18 @@ var (
 	// ErrTooLarge is returned for a row that is larger than any engine accepts.
 	ErrTooLarge = errors.New("archive: a row is too large")
 )
+
+// BlockError is in the chain of an error that wraps ErrBlock, and names the block.
+type BlockError struct {
+	Name SharedName
+	text string
+}
+
+func (e *BlockError) Error() string { return e.text }
+
+func badBlock(cluster string, name SharedName, how string) error {
+	return damagedf("%w: %w", ErrBlock, &BlockError{name, name.Path(cluster) + " " + how})
+}
 
 func damagedf(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrDamaged, fmt.Errorf(format, args...))

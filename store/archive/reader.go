@@ -78,6 +78,9 @@ func (a *Reader) header() error {
 // Close releases the decoder. It does not close the underlying reader.
 func (a *Reader) Close() { a.decoder.Close() }
 
+// Header returns the archive's header.
+func (a *Reader) Header() Header { return a.read.Header }
+
 // SkipContent makes Next return only blocks of rows. Shared blocks are then not read at all.
 func (a *Reader) SkipContent() { a.onlyRows = true }
 
@@ -181,6 +184,11 @@ func Verify(r io.Reader) (Summary, error) {
 		return Summary{}, err
 	}
 	defer a.Close()
+	return a.Finish()
+}
+
+// Finish reads the rest of the archive, and returns a summary of its content.
+func (a *Reader) Finish() (Summary, error) {
 	for {
 		_, err := a.Next()
 		if errors.Is(err, io.EOF) {

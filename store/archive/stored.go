@@ -8,7 +8,9 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
+	"sync"
 
 	"grapevine/store"
 )
@@ -31,6 +33,10 @@ type Stored struct {
 	from       Opener
 	name       string
 	identities Identities
+	folders    [256]struct {
+		once  sync.Once
+		names []SharedName
+	}
 
 	file  io.Closer
 	plain io.Reader
@@ -63,6 +69,9 @@ func (s *Stored) open() error {
 
 // Read implements io.Reader.
 func (s *Stored) Read(b []byte) (int, error) {
+	if err := s.ctx.Err(); err != nil {
+		return 0, err
+	}
 	s.begun = true
 	return s.plain.Read(b)
 }
@@ -99,8 +108,52 @@ func (f folder) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	return f.files.Open(name)
 }
 
-// block returns the content of a shared block.
+// Walk is like Storage.Walk, with names only, and without subfolders.
+func (f folder) Walk(_ context.Context, name string, found func(FileInfo)) error {
+	entries, _ := fs.ReadDir(f.files, name) // it may not exist
+	for _, e := range entries {
+		found(FileInfo{Name: name + "/" + e.Name()})
+	}
+	return nil
+}
+
+// block returns the content of a shared block. If the copy that the backup names is bad, it uses one that a later backup has stored.
 func (s *Stored) block(cluster string, r Reference) ([]byte, error) {
+	data, bad := s.readCopy(cluster, r)
+	if !errors.Is(bad, ErrBlock) {
+		return data, bad
+	}
+	for _, name := range s.neighbours(cluster, r.Name) {
+		if name.Key() != r.Name.Key() || name == r.Name {
+			continue
+		}
+		if data, err := s.readCopy(cluster, Reference{r.ID, name}); !errors.Is(err, ErrBlock) {
+			return data, err
+		}
+	}
+	return nil, bad
+}
+
+// neighbours returns the blocks in the folder of one. Each folder is listed once.
+func (s *Stored) neighbours(cluster string, of SharedName) []SharedName {
+	listed := &s.folders[of[0]]
+	listed.once.Do(func() {
+		storage, ok := s.from.(interface {
+			Walk(context.Context, string, func(FileInfo)) error
+		})
+		if !ok {
+			return
+		}
+		_ = storage.Walk(s.ctx, path.Dir(of.Path(cluster)), func(f FileInfo) { // the caller reports the bad copy
+			if name, ok := ParseSharedName(f.Name); ok {
+				listed.names = append(listed.names, name)
+			}
+		})
+	})
+	return listed.names
+}
+
+func (s *Stored) readCopy(cluster string, r Reference) ([]byte, error) {
 	stored, err := ReadShared(s.ctx, s.from, cluster, r.Name)
 	if err != nil {
 		return nil, err
@@ -117,7 +170,7 @@ func (s *Stored) block(cluster string, r Reference) ([]byte, error) {
 	case errors.Is(err, ErrEncrypted), errors.Is(err, ErrIdentity):
 		return nil, err
 	}
-	return nil, damagedf("%w: %s has other content", ErrBlock, r.Name.Path(cluster))
+	return nil, badBlock(cluster, r.Name, "has other content")
 }
 
 // maxShared is the maximum size of a shared block as it is stored.
@@ -128,7 +181,7 @@ const maxShared = 2 * maxBlock
 func ReadShared(ctx context.Context, from Opener, cluster string, name SharedName) ([]byte, error) {
 	f, err := from.Open(ctx, name.Path(cluster))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, damagedf("%w: %s is missing", ErrBlock, name.Path(cluster))
+		return nil, badBlock(cluster, name, "is missing")
 	}
 	if err != nil {
 		return nil, reading(err)
@@ -139,7 +192,7 @@ func ReadShared(ctx context.Context, from Opener, cluster string, name SharedNam
 		return nil, reading(err)
 	}
 	if NewSharedName(name.Key(), name.Batch(), stored) != name {
-		return nil, damagedf("%w: %s has the wrong checksum", ErrBlock, name.Path(cluster))
+		return nil, badBlock(cluster, name, "has the wrong checksum")
 	}
 	return stored, nil
 }

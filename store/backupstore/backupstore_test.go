@@ -93,11 +93,14 @@ func put(t *testing.T, d archive.Storage, name, text string) {
 	}
 }
 
-func names(t *testing.T, d archive.Storage, prefix string) []string {
+func names(t *testing.T, d archive.Storage, prefix string) (found []string) {
 	t.Helper()
-	found, err := d.List(t.Context(), prefix)
+	files, err := d.List(t.Context(), prefix)
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, f := range files {
+		found = append(found, f.Name)
 	}
 	return found
 }
@@ -143,7 +146,7 @@ func TestFoldersAreWalkedButNotListed(t *testing.T) {
 		}
 		for folder, want := range map[string][]string{"ab": {"ab/1/x", "ab/y"}, "none": nil} {
 			var found []string
-			err := d.Walk(t.Context(), folder, func(name string) { found = append(found, name) })
+			err := d.Walk(t.Context(), folder, func(f archive.FileInfo) { found = append(found, f.Name) })
 			if slices.Sort(found); err != nil || !slices.Equal(found, want) {
 				t.Errorf("%s has %q, %v", folder, found, err)
 			}
@@ -207,7 +210,7 @@ func TestCancelledListReturnsError(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if found, err := d.List(ctx, ""); !errors.Is(err, context.Canceled) {
-			t.Errorf("got %q, %v", found, err)
+			t.Errorf("got %v, %v", found, err)
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -24,11 +25,12 @@ type bucket struct {
 	keys      *credentials.Credentials
 	api       minio.Core
 	closeIdle func()
-	answered  atomic.Bool // the store has answered a request
+	answered  atomic.Bool  // the store has answered a request
+	lock      atomic.Int32 // a lockState
 }
 
 // newBucket returns a bucket that is reached through transport; nil means the network.
-func newBucket(at archive.Location, transport http.RoundTripper) (*bucket, error) {
+func newBucket(at archive.Location, given keys, transport http.RoundTripper) (*bucket, error) {
 	endpoint := cmp.Or(at.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
 	if err := archive.CheckEndpoint(endpoint); err != nil {
 		return nil, err
@@ -47,6 +49,9 @@ func newBucket(at archive.Location, transport http.RoundTripper) (*bucket, error
 	b := &bucket{
 		at: at, closeIdle: network.CloseIdleConnections,
 		keys: credentials.NewChainCredentials([]credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}),
+	}
+	if given != (keys{}) {
+		b.keys = credentials.NewStaticV4(given.id, given.secret, "")
 	}
 	// Amazon, Google and Alibaba buckets use virtual-hosted addressing; all others use path style.
 	// The client needs a second attempt to follow a bucket to its region; retry makes the others.
@@ -106,20 +111,20 @@ func (b *bucket) Prepare(ctx context.Context, ours func(name string) bool) error
 }
 
 // List implements archive.Storage.
-func (b *bucket) List(ctx context.Context, prefix string) ([]string, error) {
-	names, _, err := b.list(ctx, prefix)
-	return names, err
+func (b *bucket) List(ctx context.Context, prefix string) ([]archive.FileInfo, error) {
+	files, _, err := b.list(ctx, prefix)
+	return files, err
 }
 
 // Walk implements archive.Storage. It lists one folder at a time, so that a failure repeats little,
 // and because some stores get recursive listings wrong.
-func (b *bucket) Walk(ctx context.Context, folder string, found func(name string)) error {
-	names, folders, err := b.list(ctx, folder+"/")
+func (b *bucket) Walk(ctx context.Context, folder string, found func(archive.FileInfo)) error {
+	files, folders, err := b.list(ctx, folder+"/")
 	if err != nil {
 		return err
 	}
-	for _, name := range names {
-		found(name)
+	for _, f := range files {
+		found(f)
 	}
 	for _, below := range folders {
 		if err := b.Walk(ctx, below, found); err != nil {
@@ -130,42 +135,40 @@ func (b *bucket) Walk(ctx context.Context, folder string, found func(name string
 }
 
 // list returns the files and the folders whose names begin with a prefix.
-func (b *bucket) list(ctx context.Context, prefix string) (names, folders []string, err error) {
-	if err := b.checkCredentials(); err != nil {
+func (b *bucket) list(ctx context.Context, prefix string) (files []archive.FileInfo, folders []string, _ error) {
+	lock, err := b.lockState(ctx)
+	if err != nil {
 		return nil, nil, err
 	}
-	err = b.retry(ctx, func() error {
-		names, folders = nil, nil
-		for object := range b.api.ListObjectsIter(ctx, b.at.Bucket, minio.ListObjectsOptions{Prefix: b.key(prefix)}) {
+	objects, err := b.objects(ctx, prefix, lock == locked)
+	for _, o := range objects {
+		switch name, isFolder := strings.CutSuffix(b.name(o.Key), "/"); {
+		case isFolder && len(name) >= len(prefix): // not the marker of the listed folder itself
+			folders = append(folders, name)
+		case !isFolder && !o.IsDeleteMarker && (len(files) == 0 || files[len(files)-1].Name != name):
+			files = append(files, archive.FileInfo{Name: name, Size: o.Size, Modified: o.LastModified})
+		}
+	}
+	return files, slices.Compact(folders), b.wrapError(err)
+}
+
+// objects returns what begins with a prefix, sorted by key. Of several versions, the newest comes first.
+func (b *bucket) objects(ctx context.Context, prefix string, withVersions bool) (all []minio.ObjectInfo, _ error) {
+	err := b.retry(ctx, func() error {
+		all = nil
+		for object := range b.api.ListObjectsIter(ctx, b.at.Bucket, minio.ListObjectsOptions{Prefix: b.key(prefix), WithVersions: withVersions}) {
 			if object.Err != nil {
 				return object.Err
 			}
-			if name, folder := strings.CutSuffix(b.name(object.Key), "/"); !folder {
-				names = append(names, name)
-			} else if len(name) >= len(prefix) { // not the marker of the listed folder itself
-				folders = append(folders, name)
-			}
+			all = append(all, object)
 		}
 		return ctx.Err() // the client ends a cancelled listing as if it were complete
 	})
 	if err != nil {
-		return nil, nil, b.wrapError(err)
+		return nil, err
 	}
-	return names, folders, nil
-}
-
-// Remove implements archive.Storage.
-func (b *bucket) Remove(ctx context.Context, name string) error {
-	err := b.retry(ctx, func() error {
-		return b.api.RemoveObject(ctx, b.at.Bucket, b.key(name), minio.RemoveObjectOptions{})
-	})
-	switch reply := minio.ToErrorResponse(err); {
-	case reply.Code == minio.NoSuchKey:
-		return nil
-	case reply.StatusCode != 0 && !temporary(reply): // stores differ in how they report a lock
-		err = fmt.Errorf("removing %s: %w: %w", name, fs.ErrPermission, err)
-	}
-	return b.wrapError(err)
+	slices.SortStableFunc(all, func(x, y minio.ObjectInfo) int { return strings.Compare(x.Key, y.Key) })
+	return all, nil
 }
 
 // CloseIdle implements archive.Storage.

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"grapevine/store/archive"
 )
 
 // directory is an archive.Storage in a file system.
@@ -100,7 +102,7 @@ func (d directory) Open(ctx context.Context, name string) (io.ReadCloser, error)
 }
 
 // List implements archive.Storage. A directory that does not exist yet counts as empty.
-func (d directory) List(ctx context.Context, prefix string) ([]string, error) {
+func (d directory) List(ctx context.Context, prefix string) ([]archive.FileInfo, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -111,17 +113,28 @@ func (d directory) List(ctx context.Context, prefix string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var names []string
+	var files []archive.FileInfo
 	for _, e := range entries {
 		if e.Type().IsRegular() && strings.HasPrefix(e.Name(), prefix) && !strings.Contains(e.Name(), part) {
-			names = append(names, e.Name())
+			err = errors.Join(err, d.visit(e.Name(), func(f archive.FileInfo) { files = append(files, f) }))
 		}
 	}
-	return names, nil
+	return files, err
+}
+
+// visit calls found for a file, unless it has been removed since it was listed.
+func (d directory) visit(name string, found func(archive.FileInfo)) error {
+	info, err := os.Stat(filepath.Join(string(d), name))
+	if err == nil {
+		found(archive.FileInfo{Name: name, Size: info.Size(), Modified: info.ModTime()})
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // Walk implements archive.Storage.
-func (d directory) Walk(ctx context.Context, folder string, found func(name string)) error {
+func (d directory) Walk(ctx context.Context, folder string, found func(archive.FileInfo)) error {
 	dir, err := d.file(ctx, folder)
 	if err != nil {
 		return err
@@ -134,9 +147,12 @@ func (d directory) Walk(ctx context.Context, folder string, found func(name stri
 		return err
 	}
 	for _, e := range entries {
-		if name := folder + "/" + e.Name(); !e.IsDir() {
-			found(name)
-		} else if err := d.Walk(ctx, name, found); err != nil {
+		if name := folder + "/" + e.Name(); e.IsDir() {
+			err = d.Walk(ctx, name, found)
+		} else {
+			err = d.visit(name, found)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -16,7 +16,13 @@ func (b *bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 		return nil, err
 	}
 	d := &download{bucket: b, ctx: ctx, object: b.key(name)}
-	if err := b.retry(ctx, d.connect); err != nil {
+	err := b.retry(ctx, d.connect)
+	if isAbsent(err) {
+		if d.version, err = b.hiddenVersion(ctx, name); err == nil {
+			err = b.retry(ctx, d.connect)
+		}
+	}
+	if err != nil {
 		return nil, b.wrapError(err)
 	}
 	return d, nil
@@ -27,6 +33,7 @@ type download struct {
 	*bucket
 	ctx          context.Context
 	object       string
+	version      string // "" means the current one
 	etag         string
 	offset, size int64
 
@@ -36,7 +43,7 @@ type download struct {
 
 // connect requests the rest of the object.
 func (d *download) connect() error {
-	var options minio.GetObjectOptions
+	options := minio.GetObjectOptions{VersionID: d.version}
 	if d.offset > 0 {
 		options.Set("Range", fmt.Sprintf("bytes=%d-", d.offset))
 		_ = options.SetMatchETag(d.etag) // fails only if the store gave none
@@ -53,7 +60,7 @@ func (d *download) connect() error {
 		_, err = io.CopyN(io.Discard, readerFunc(d.receive), d.offset)
 	case d.offset > 0:
 	case info.Size < 0: // without the size, a connection that is cut off would look like the end
-		info, err = d.api.StatObject(ctx, d.at.Bucket, d.object, minio.StatObjectOptions{})
+		info, err = d.api.StatObject(ctx, d.at.Bucket, d.object, minio.StatObjectOptions{VersionID: d.version})
 		fallthrough
 	default:
 		d.size, d.etag = info.Size, info.ETag

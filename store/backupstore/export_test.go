@@ -8,7 +8,7 @@ import (
 
 // OpenThrough returns a bucket that needs no network.
 func OpenThrough(at archive.Location, transport http.RoundTripper) (archive.Storage, error) {
-	return newBucket(at, transport)
+	return newBucket(at, keys{}, transport)
 }
 
 var PartSize = partSize

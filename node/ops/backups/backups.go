@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"iter"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -21,10 +20,10 @@ import (
 
 // Config configures a Worker.
 type Config struct {
-	Storage  archive.Storage
-	Location string        // the storage location, for messages
-	Every    time.Duration // from the start of one backup to the start of the next
-	Keep     int           // the newest backups to keep; 0 keeps all
+	Storage  archive.Storage // nil turns backups off
+	Location string          // the storage location, for messages
+	Every    time.Duration   // from the start of one backup to the start of the next
+	Keep     int             // the newest backups to keep; 0 keeps all
 
 	// Recipients are the keys to which backups and their blocks are encrypted, if any.
 	Recipients archive.Recipients
@@ -39,6 +38,8 @@ type Config struct {
 	Cluster func() string
 	// Able reports whether this node is in a state to take backups.
 	Able func() bool
+	// State returns what decides whether the cluster is worth a backup now. It may be nil.
+	State func(context.Context) State
 
 	Transport p2p.Transport
 	Members   p2p.Members
@@ -74,24 +75,56 @@ type Worker struct {
 	retry time.Time // earliest time to retry after a failure
 	// unverified is the last backup, if it is written but could not be read back.
 	unverified *written
-	damaged    map[archive.SharedName]bool // shared blocks that must not be used
+	named      time.Time // the time in the name of this node's last attempt
+	made       time.Time // the same for its last verified one
+	early      int       // how many in a row it has made before their time
+	// The results of the last audit, the digest of its listing, and the time for another if that stays the same.
+	damage  map[backup]string
+	audited uint64
+	auditAt time.Time
 
-	mu       sync.Mutex
-	busy     bool
-	idle     bool      // another node takes the backups
-	last     time.Time // when the newest verified backup began
-	size     int64     // the bytes that this node's last backup stored
-	failed   error     // the error of the last attempt, or nil
-	failures int       // consecutive
-	total    int       // failures since the start
+	mu        sync.Mutex
+	busy      bool
+	isDamaged bool      // the newest backup that was verified cannot be restored
+	idle      bool      // another node takes the backups
+	last      time.Time // when the newest verified backup began
+	size      int64     // the bytes that this node's last backup stored
+	failed    error     // the error of the last attempt, or nil
+	failures  int       // consecutive
+	total     int       // failures since the start
 }
 
 // New returns a worker that already responds to other nodes. Call Run to start taking backups.
 func New(cfg Config) *Worker {
-	w := &Worker{cfg: cfg, damaged: map[archive.SharedName]bool{}}
+	w := &Worker{cfg: cfg, named: cfg.Now().Truncate(time.Second)} // its last run may have used this second
 	cfg.Transport.Handle(protoBackups, w.answer)
 	cfg.Metrics.MustRegister(metrics{w})
 	return w
+}
+
+// RunWith is like Run, and starts afresh after each change to the configuration.
+func (w *Worker) RunWith(ctx context.Context, changes <-chan func(*Config)) {
+	for ctx.Err() == nil {
+		running, stop := context.WithCancel(ctx)
+		var ended sync.WaitGroup
+		ended.Go(func() { w.Run(running) })
+		change := func(*Config) {}
+		select {
+		case change = <-changes:
+		case <-ctx.Done():
+		}
+		stop()
+		ended.Wait()
+		w.configure(change)
+	}
+}
+
+func (w *Worker) configure(change func(*Config)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change(&w.cfg)
+	w.retry, w.last, w.made, w.auditAt = time.Time{}, time.Time{}, time.Time{}, time.Time{}
+	w.unverified, w.damage, w.isDamaged, w.failed, w.failures = nil, nil, false, nil, 0
 }
 
 func (w *Worker) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
@@ -101,13 +134,13 @@ func (w *Worker) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	mine := q.Cluster == w.cfg.Cluster()
+	mine := q.Cluster == w.cfg.Cluster() && w.cfg.Storage != nil
 	return json.Marshal(answer{Takes: mine && w.failed == nil && w.cfg.Able(), Busy: mine && w.busy})
 }
 
 // Run takes backups until ctx ends.
 func (w *Worker) Run(ctx context.Context) {
-	for {
+	for w.cfg.Storage != nil {
 		next := time.NewTimer(w.step(ctx))
 		select {
 		case <-next.C:
@@ -123,13 +156,14 @@ func (w *Worker) Run(ctx context.Context) {
 // a backup.
 func (w *Worker) step(ctx context.Context) time.Duration {
 	defer w.cfg.Storage.CloseIdle()
-	wait, err := w.due(ctx)
+	if !w.cfg.Able() {
+		return soon
+	}
+	wait, err := w.due(ctx, !w.anotherNodeTakes(ctx))
 	switch {
 	case err == nil && wait > 0:
 		w.recordResult(nil)
-		return wait
-	case !w.cfg.Able():
-		return soon
+		return min(checkInterval, wait)
 	case w.anotherNodeTakes(ctx):
 		return min(checkInterval, w.cfg.Every)
 	case time.Until(w.retry) > 0:
@@ -164,39 +198,6 @@ func (w *Worker) recordResult(err error) time.Duration {
 }
 
 func (w *Worker) target() target { return target{w.cfg.Storage, w.cfg.Cluster()} }
-
-// due returns the time until the next backup; 0 means that it is due. Only verified backups count,
-// and not those dated in the future by a wrong clock.
-func (w *Worker) due(ctx context.Context) (time.Duration, error) {
-	w.mu.Lock()
-	wait := w.until(w.last)
-	w.mu.Unlock()
-	if wait > 0 {
-		return wait, nil
-	}
-	all, err := w.target().list(ctx)
-	if err != nil {
-		return 0, err
-	}
-	for _, e := range slices.Backward(all) {
-		if e.counts() && !e.taken.After(w.cfg.Now()) {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.last = e.taken
-			return w.until(e.taken), nil
-		}
-	}
-	return 0, nil
-}
-
-// until returns the time that is left of the interval that began with a backup.
-func (w *Worker) until(last time.Time) time.Duration {
-	now := w.cfg.Now()
-	if last.After(now) {
-		return 0
-	}
-	return max(0, last.Add(w.cfg.Every).Sub(now))
-}
 
 // anotherNodeTakes reports whether another node takes the next backup: one that has already
 // started, or the first by id that is able to.

@@ -114,10 +114,11 @@ func TestFirstAbleNodeBacksUpOncePerIntervalAndNewestAreKept(t *testing.T) {
 
 func TestARestartedNodeWaitsUntilTheNextBackupIsDue(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		c.create(at("0000", "b"), "catalog-ours/20000101T000000Z-b.started", "catalog-ours/20000101T000000Z-b.verified")
+		c.start("b", nil)
+		time.Sleep(10 * time.Minute)
 		c.start("a", nil)
-		c.after(59*time.Minute, at("0000", "b"))
-		c.after(2*time.Minute, at("0000", "b"), at("0100", "a"))
+		c.after(50*time.Minute, at("0001", "b"))
+		c.after(2*time.Minute, at("0001", "b"), at("0101", "a"))
 	})
 }
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -18,10 +18,11 @@ import (
 )
 
 const (
-	// maxBases is the number of recent backups whose blocks a new one can use.
+	// maxBases is the least number of recent backups whose blocks a new one can use.
 	maxBases = 8
-	// rereadEvery is the number of backups within which each block that they share is read once
-	// more. Otherwise one damaged block would spoil all later backups unnoticed.
+	// Each backup rereads about rereadBytes of the blocks that it shares, and at least one in rereadEvery.
+	// That finds the damage that leaves no trace in a listing.
+	rereadBytes = 256 << 20
 	rereadEvery = 32
 	// A block is requested from the cluster getAttempts times, getPause apart.
 	getAttempts = 5
@@ -51,42 +52,49 @@ type pooled struct {
 // load finds the blocks that the backup may use. Its claim must exist, so that no sweep starts.
 // A sweep that is already running removes only blocks that no claimed backup holds, so those of the
 // others are safe: the blocks in their receipts, and those that unfinished ones have stored.
-func (p *pool) load(ctx context.Context, damaged map[archive.SharedName]bool) error {
-	all, err := p.list(ctx)
+func (p *pool) load(ctx context.Context) error {
+	l, err := p.list(ctx)
+	if err != nil {
+		return err
+	}
+	a, err := newAudit(ctx, p.target, l)
+	if err == nil {
+		err = a.run(ctx, p.cfg.audited())
+	}
+	if err == nil {
+		err = p.reread(ctx, a)
+	}
 	if err != nil {
 		return err
 	}
 	unfinished := map[archive.Batch]bool{}
-	for _, e := range all {
+	for _, e := range l.entries {
 		unfinished[e.batch()] = e.unfinished()
 	}
 	p.blocks = map[archive.SharedKey]pooled{}
-	present := map[archive.SharedName]struct{}{}
-	err = p.Walk(ctx, archive.SharedFolder(p.cluster), func(file string) {
-		name, ok := archive.ParseSharedName(file)
-		if !ok || file != name.Path(p.cluster) || damaged[name] {
-			return
-		}
-		present[name] = struct{}{}
-		if unfinished[name.Batch()] || fault.ReuseAnyBlock.IsOn() {
-			p.blocks[name.Key()] = pooled{name: name}
-		}
-	})
-	if err != nil {
-		return err
-	}
-	bases := slices.DeleteFunc(all, func(e entry) bool { return !e.counts() })
-	for _, e := range bases[max(0, len(bases)-maxBases):] { // of two copies, the newest backup's is used
-		err := p.readReceipt(ctx, e.backup, func(name archive.SharedName) {
-			if _, ok := present[name]; ok {
-				p.blocks[name.Key()] = pooled{name: name, verified: true}
-			}
-		})
-		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, archive.ErrDamaged) {
-			return err
+	for _, name := range sorted(slices.Collect(maps.Keys(a.blocks))) {
+		b, chosen := a.blocks[name], p.blocks[name.Key()]
+		isHeld := b.usedBy > 0 || unfinished[name.Batch()] || fault.ReuseAnyBlock.IsOn()
+		isNewer := !chosen.verified || b.usedBy > 0 && b.usedBy < a.blocks[chosen.name].usedBy // of two copies, the newest backup's is used
+		if isHeld && isNewer && !b.isBad {
+			p.blocks[name.Key()] = pooled{name: name, verified: b.usedBy > 0}
 		}
 	}
 	return nil
+}
+
+// reread reads this backup's share of the older blocks. Damage seldom comes alone, so after any it reads them all.
+func (p *pool) reread(ctx context.Context, a *audit) error {
+	shares := int(min(a.bytes/rereadBytes+1, rereadEvery))
+	bad, err := a.read(ctx, func(name archive.SharedName, b *block) bool {
+		return b.usedBy > 0 && int(name[0])%shares == p.turn%shares
+	})
+	if err == nil && (len(bad) > 0 || a.newestIsDamaged()) {
+		var more []archive.SharedName
+		more, err = a.read(ctx, func(_ archive.SharedName, b *block) bool { return b.usedBy > 0 })
+		bad = append(bad, more...)
+	}
+	return errors.Join(err, p.markSuspect(ctx, bad))
 }
 
 func (p *pool) sharer(ctx context.Context) *archive.Sharer {
@@ -178,12 +186,12 @@ func (p *pool) add(ctx context.Context, key archive.SharedKey, data []byte) (arc
 
 // used returns the blocks that the backup uses, and those of them that must be read back.
 func (p *pool) used() (all, unread []archive.SharedName) {
-	for key, b := range p.blocks {
+	for _, b := range p.blocks {
 		if !b.used {
 			continue
 		}
 		all = append(all, b.name)
-		if !b.verified || int(key[0])%rereadEvery == p.turn%rereadEvery {
+		if !b.verified {
 			unread = append(unread, b.name)
 		}
 	}

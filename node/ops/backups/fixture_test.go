@@ -203,7 +203,7 @@ func (s intercepted) Write(ctx context.Context, name string, write func(io.Write
 	})
 }
 
-func (s intercepted) List(ctx context.Context, prefix string) (names []string, err error) {
+func (s intercepted) List(ctx context.Context, prefix string) (names []archive.FileInfo, err error) {
 	err = s.through(ctx, "list", prefix, func() (err error) {
 		names, err = s.Storage.List(ctx, prefix)
 		return err
@@ -211,7 +211,7 @@ func (s intercepted) List(ctx context.Context, prefix string) (names []string, e
 	return names, err
 }
 
-func (s intercepted) Walk(ctx context.Context, folder string, found func(string)) error {
+func (s intercepted) Walk(ctx context.Context, folder string, found func(archive.FileInfo)) error {
 	return s.through(ctx, "walk", folder, func() error { return s.Storage.Walk(ctx, folder, found) })
 }
 

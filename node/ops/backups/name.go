@@ -52,3 +52,10 @@ func parse(name, cluster string) (backup, bool) {
 	b, ok := parseID(strings.TrimPrefix(strings.TrimSuffix(name, suffix), prefix(cluster)))
 	return b, ok && b.name(cluster) == name
 }
+
+// parseAny is parse for a backup of any cluster.
+func parseAny(name string) (cluster string, _ backup, ok bool) {
+	cluster, _, _ = strings.Cut(strings.TrimPrefix(name, "grapevine-"), "-")
+	b, ok := parse(name, cluster)
+	return cluster, b, ok
+}

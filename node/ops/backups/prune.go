@@ -21,13 +21,16 @@ const maxSkew = time.Hour
 // prune removes what a new, verified backup has made unnecessary. It goes on if a removal is
 // refused, and returns the first such error.
 func (w *Worker) prune(ctx context.Context, t target, made backup) error {
-	all, err := t.list(ctx)
+	l, err := t.list(ctx)
+	if err == nil {
+		err = w.audit(ctx, t, l)
+	}
 	if err != nil {
 		return err
 	}
 	superseded := w.superseded(ctx, made)
 	var refused error
-	for _, e := range w.expired(all, superseded) {
+	for _, e := range w.expired(l.entries, superseded) {
 		if err := t.remove(ctx, e); errors.Is(err, fs.ErrPermission) {
 			refused = cmp.Or(refused, err)
 		} else if err != nil {
@@ -50,11 +53,13 @@ func (w *Worker) expired(all []entry, superseded func(backup) bool) (expired []e
 		switch {
 		case e.counts():
 			remove = w.cfg.Keep > 0 && verified >= w.cfg.Keep
-			verified++
-			complete++
-		case e.verified: // its removal was interrupted
+			if w.damage[e.backup] == "" {
+				verified++
+				complete++
+			}
+		case e.verified && !e.stored: // its removal was interrupted
 			remove = true
-		case e.stored && !e.claimed: // of an earlier release, so it may never have been verified
+		case e.stored && !e.has(claim): // a copy, or of an earlier release, so it may never have been verified
 			remove = w.cfg.Keep > 0 && complete >= w.cfg.Keep
 			complete++
 		default:
@@ -115,30 +120,41 @@ func sweep(ctx context.Context, t target) error {
 // that the claim of the backup that stored one is older than the listing of the catalog.
 func unneeded(ctx context.Context, t target) (files []string, err error) {
 	unused := map[archive.SharedName]struct{}{}
-	err = t.Walk(ctx, archive.SharedFolder(t.cluster), func(file string) {
-		if name, ok := archive.ParseSharedName(file); ok && file == name.Path(t.cluster) {
+	err = t.Walk(ctx, archive.SharedFolder(t.cluster), func(f archive.FileInfo) {
+		if name, ok := archive.ParseSharedName(f.Name); ok && f.Name == name.Path(t.cluster) {
 			unused[name] = struct{}{}
 		} else if ok {
-			files = append(files, file) // partly written
+			files = append(files, f.Name) // partly written
 		}
 	})
 	if err != nil {
 		return nil, err
 	}
-	claimed, err := settled(ctx, t)
+	l, claimed, err := settled(ctx, t)
 	if err != nil || len(claimed) == 0 {
 		return nil, err
 	}
-	for _, e := range slices.Backward(claimed) {
-		if len(unused) == 0 {
-			break
-		}
-		if err := t.readReceipt(ctx, e.backup, func(name archive.SharedName) { delete(unused, name) }); err != nil {
-			return nil, err
+	for name := range l.suspects {
+		if _, exists := unused[name]; !exists {
+			files = append(files, t.suspectPath(name))
 		}
 	}
-	for _, name := range sorted(slices.Collect(maps.Keys(unused))) {
-		files = append(files, name.Path(t.cluster))
+	present := sorted(slices.Collect(maps.Keys(unused)))
+	isPinned, err := t.pinnedKeys(ctx, l, present)
+	for i := len(claimed) - 1; i >= 0 && len(unused) > 0 && err == nil; i-- {
+		var used []archive.SharedName
+		used, err = t.readNames(ctx, t.path(claimed[i], receipt))
+		for _, name := range used {
+			delete(unused, name)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range present {
+		if _, isUnused := unused[name]; isUnused && !isPinned[name.Key()] {
+			files = append(files, name.Path(t.cluster))
+		}
 	}
 	return files, nil
 }
@@ -146,23 +162,23 @@ func unneeded(ctx context.Context, t target) (files []string, err error) {
 // settled returns the claimed backups, or none if one is unfinished or they are changing. A listing
 // is not atomic: it can miss both a backup that is removed and a new one that uses its blocks. So
 // two listings must agree.
-func settled(ctx context.Context, t target) ([]entry, error) {
-	var claimed [2][]entry
+func settled(ctx context.Context, t target) (l listing, _ []backup, err error) {
+	var claimed [2][]backup
 	for i := range claimed {
-		all, err := t.list(ctx)
-		if err != nil {
-			return nil, err
+		if l, err = t.list(ctx); err != nil {
+			return l, nil, err
 		}
-		if fault.SweepDuringBackup.IsOn() {
-			all = slices.DeleteFunc(all, entry.unfinished)
+		for _, e := range l.entries {
+			if e.unfinished() && !fault.SweepDuringBackup.IsOn() {
+				return l, nil, nil
+			}
+			if e.claimed && e.verified {
+				claimed[i] = append(claimed[i], e.backup)
+			}
 		}
-		if slices.ContainsFunc(all, entry.unfinished) {
-			return nil, nil
-		}
-		claimed[i] = slices.DeleteFunc(all, func(e entry) bool { return !e.claimed })
 	}
-	if !slices.EqualFunc(claimed[0], claimed[1], func(a, b entry) bool { return a.backup == b.backup }) {
-		return nil, nil
+	if !slices.Equal(claimed[0], claimed[1]) {
+		return l, nil, nil
 	}
-	return claimed[1], nil
+	return l, claimed[1], nil
 }

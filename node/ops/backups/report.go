@@ -8,7 +8,7 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// Problems reports that no backup has succeeded yet, or that the newest is older than two
+// Problems reports that no backup has succeeded yet, or that the newest is damaged or older than two
 // intervals. Only nodes that are responsible for backups report this. The cause is only logged,
 // because health problems are public.
 func (w *Worker) Problems() []apitypes.HealthProblem {
@@ -18,6 +18,8 @@ func (w *Worker) Problems() []apitypes.HealthProblem {
 	switch {
 	case w.idle:
 		return nil
+	case w.isDamaged:
+		what = "the last backup of the cluster is damaged, and has not been replaced yet"
 	case w.last.IsZero() && w.failures == 0:
 		return nil
 	case w.last.IsZero():
@@ -26,7 +28,7 @@ func (w *Worker) Problems() []apitypes.HealthProblem {
 		return nil
 	}
 	return []apitypes.HealthProblem{{
-		What: what, Do: "check the node's log for the cause; the backup is retried automatically", Severity: apitypes.HealthDegraded,
+		What: what, Do: "see `grapevine backup list --secret-file FILE`, and fix the cause that the node's log names; the backup is retried automatically", Severity: apitypes.HealthDegraded,
 	}}
 }
 
@@ -56,6 +58,9 @@ func (metrics) Describe(out chan<- *prometheus.Desc) {
 func (m metrics) Collect(out chan<- prometheus.Metric) {
 	m.w.mu.Lock()
 	defer m.w.mu.Unlock()
+	if m.w.cfg.Storage == nil {
+		return
+	}
 	last := 0.0
 	if !m.w.last.IsZero() {
 		last = float64(m.w.last.UnixMilli()) / float64(time.Second/time.Millisecond)

@@ -152,7 +152,7 @@ func TestAFailedBackupLeavesItsBlocksToTheNextAttempt(t *testing.T) {
 		}))
 		time.Sleep(30 * time.Minute)
 		c.expect(noKey, 2, "a b")
-		if left := glob(c.dir, "catalog-ours/*"); c.files.read != 2 || len(left) != 2 {
+		if left := glob(c.dir, "catalog-ours/*"); c.files.read != 2 || len(left) != 3 {
 			c.Errorf("%d blocks were read from the cluster, and the catalog has %q", c.files.read, left)
 		}
 	})

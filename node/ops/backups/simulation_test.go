@@ -183,7 +183,7 @@ func (s *simulation) tidy(cluster string, blocks int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(counting(s.dir, cluster)) == s.keep && len(glob(s.dir, "grapevine-"+cluster+"-*")) == s.keep &&
-		len(glob(s.dir, "catalog-"+cluster+"/*")) == 2*s.keep && len(glob(s.dir, filepath.Join("blocks-"+cluster, "*", "*"))) == blocks
+		len(glob(s.dir, "catalog-"+cluster+"/*")) == 3*s.keep && len(glob(s.dir, filepath.Join("blocks-"+cluster, "*", "*"))) == blocks
 }
 
 func TestEveryBackupThatCountsRestoresWholeAndUnneededBlocksGo(t *testing.T) {

@@ -2,12 +2,12 @@ package backups
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/zeebo/xxh3"
@@ -18,17 +18,13 @@ import (
 // written is a backup that has been written but not yet verified.
 type written struct {
 	backup
-	began   time.Time
-	summary archive.Summary
-	sum     xxh3.Uint128         // of the file as it is stored
-	blocks  []archive.SharedName // all that it uses
-	unread  []archive.SharedName // those that must be read back
-	added   int                  // blocks that it stored
-	bytes   int64                // that it stored, blocks included
+	began    time.Time
+	manifest manifest
+	blocks   []archive.SharedName // all that it uses
+	unread   []archive.SharedName // those that must be read back
+	added    int                  // blocks that it stored
+	bytes    int64                // that it stored, blocks included
 }
-
-// maxDamaged is the number of damaged blocks that a worker remembers.
-const maxDamaged = 1 << 20
 
 // errAbandoned means that another node gave up on a backup that took long.
 var errAbandoned = errors.New("another node has made a newer backup, and removed this one")
@@ -52,14 +48,17 @@ func (w *Worker) take(ctx context.Context) (err error) {
 		}
 		return fmt.Errorf("reading %s back: %w", b.name(t.cluster), err)
 	}
-	w.unverified = nil
+	if w.early++; b.taken.Sub(w.made) >= w.cfg.Every-time.Second {
+		w.early = 0
+	}
+	w.unverified, w.made = nil, b.taken
 	w.mu.Lock()
-	w.last, w.size = b.taken, b.bytes
+	w.last, w.size, w.isDamaged = b.taken, b.bytes, false
 	w.mu.Unlock()
-	w.cfg.Log.Info("the cluster is backed up", "to", w.cfg.Location, "name", b.name(t.cluster), "rows", b.summary.Rows,
+	w.cfg.Log.Info("the cluster is backed up", "to", w.cfg.Location, "name", b.name(t.cluster), "rows", b.manifest.Rows,
 		"blocks", len(b.blocks), "new_blocks", b.added, "bytes", b.bytes, "took", w.cfg.Now().Sub(b.began))
-	if b.summary.Lacking > 0 {
-		w.cfg.Log.Warn("the backup lacks blocks of files that no node has", "blocks", b.summary.Lacking)
+	if b.manifest.Lacking > 0 {
+		w.cfg.Log.Warn("the backup lacks blocks of files that no node has", "blocks", b.manifest.Lacking)
 	}
 	if err := w.prune(ctx, t, b.backup); err != nil && ctx.Err() == nil {
 		w.cfg.Log.Warn("old backups or their blocks cannot be removed; this is tried again after the next backup", "to", w.cfg.Location, "error", err)
@@ -75,8 +74,12 @@ func (w *Worker) setBusy(busy bool) {
 
 // write claims a backup, and stores it.
 func (w *Worker) write(ctx context.Context, t target) (*written, error) {
+	if w.cfg.Now().Truncate(time.Second).Equal(w.named) { // its name would be that of the last one
+		time.Sleep(time.Second)
+	}
 	b := &written{began: w.cfg.Now()}
 	b.backup = backup{taken: b.began.Truncate(time.Second).UTC(), node: w.cfg.Transport.Self().Short()}
+	w.named = b.taken
 	if err := clean(ctx, t, func(left backup) bool { return left.node == b.node }); err != nil {
 		return nil, err
 	}
@@ -94,22 +97,27 @@ func (w *Worker) write(ctx context.Context, t target) (*written, error) {
 
 // fill stores the file of a backup and its new blocks.
 func (w *Worker) fill(ctx context.Context, t target, b *written) error {
-	blocks := &pool{target: t, cfg: w.cfg, batch: b.batch(), turn: int(b.taken.UnixNano() / int64(w.cfg.Every) % rereadEvery)}
+	blocks := &pool{target: t, cfg: w.cfg, batch: b.batch(), turn: int(b.taken.UnixNano() / int64(w.cfg.Every))}
 	var sharer *archive.Sharer
 	if w.cfg.Block != nil {
-		if err := blocks.load(ctx, w.damaged); err != nil {
+		if err := blocks.load(ctx); err != nil {
 			return err
 		}
 		sharer = blocks.sharer(ctx)
 	}
+	var s archive.Summary
 	file := &measured{Hasher: xxh3.New()}
 	err := t.Write(ctx, b.name(t.cluster), func(out io.Writer) error {
 		return archive.Stream(io.MultiWriter(out, file), w.cfg.Recipients, w.cfg.Spool, func(f archive.File) (err error) {
-			b.summary, err = w.cfg.Take(ctx, f, sharer)
+			s, err = w.cfg.Take(ctx, f, sharer)
 			return err
 		})
 	})
-	b.sum, b.added, b.bytes = file.Sum128(), blocks.added, file.size+blocks.bytes
+	b.manifest = manifest{
+		Rows: s.Rows, Blocks: s.Blocks, Lacking: s.Lacking, Files: s.Header.Files, Secret: s.Header.Secret,
+		Encrypted: w.cfg.Recipients.Any(), Bytes: file.size, Checksum: checksumOf(file.Hasher),
+	}
+	b.added, b.bytes = blocks.added, file.size+blocks.bytes
 	b.blocks, b.unread = blocks.used()
 	return err
 }
@@ -138,48 +146,26 @@ func discard(ctx context.Context, t target, b *written) error {
 // verify compares what the storage returns with what was written, which needs no private key, and
 // then writes the receipt.
 func (w *Worker) verify(ctx context.Context, t target, b *written) error {
-	f, err := t.Open(ctx, b.name(t.cluster))
+	if err := t.checkFile(ctx, b.backup, b.manifest); err != nil {
+		return err
+	}
+	bad, err := t.findBad(ctx, b.unread)
+	if len(bad) > 0 { // the next attempt stores them again
+		err = errors.Join(fmt.Errorf("%w: %s differs from what was written", archive.ErrDamaged, bad[0].Path(t.cluster)), t.markSuspect(ctx, bad))
+	}
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	read := xxh3.New()
-	if _, err := io.Copy(read, f); err != nil {
+	description, _ := json.Marshal(b.manifest) // cannot fail
+	if err := t.put(ctx, t.path(b.backup, described), description); err != nil {
 		return err
 	}
-	if read.Sum128() != b.sum {
-		return fmt.Errorf("%w: it differs from what was written", archive.ErrDamaged)
-	}
-	if err := w.verifyBlocks(ctx, t, b.unread); err != nil {
+	if err := t.writeNames(ctx, t.path(b.backup, receipt), b.blocks); err != nil {
 		return err
 	}
-	if err := t.writeReceipt(ctx, b.backup, b.blocks); err != nil {
-		return err
-	}
-	all, err := t.list(ctx)
-	if err == nil && !slices.ContainsFunc(all, func(e entry) bool { return e.backup == b.backup && e.counts() }) {
+	l, err := t.list(ctx)
+	if err == nil && !slices.ContainsFunc(l.entries, func(e entry) bool { return e.backup == b.backup && e.counts() }) {
 		return errAbandoned
 	}
 	return err
-}
-
-// verifyBlocks reads blocks back. It remembers all that are damaged, so that the next attempt stores
-// them again.
-func (w *Worker) verifyBlocks(ctx context.Context, t target, names []archive.SharedName) error {
-	var mu sync.Mutex
-	var damage error
-	err := forEach(ctx, len(names), func(ctx context.Context, i int) error {
-		_, err := archive.ReadShared(ctx, t, t.cluster, names[i])
-		if !errors.Is(err, archive.ErrBlock) {
-			return err
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		if len(w.damaged) == maxDamaged {
-			clear(w.damaged)
-		}
-		w.damaged[names[i]], damage = true, err
-		return nil
-	})
-	return errors.Join(damage, err)
 }
