@@ -1,39 +1,80 @@
 package node
 
 import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/apitypes"
 	"grapevine/node/ops/backups"
 	"grapevine/node/ops/operator"
+	"grapevine/node/settings"
 	"grapevine/services/transfer/restore"
 	"grapevine/store"
+	"grapevine/store/archive"
 )
 
-// backups returns the service that reads and writes this node's backups.
-func (n *Node) backups() operator.Backups {
-	return operator.Backups{Store: n.store, Blocks: n.blocks, Version: n.version, Now: n.deps.Now, Hold: func(rows []store.Entry) []store.Entry { return restore.Hold(rows, n.deps.Now()) }}
+// backups returns the service that reads and writes backups, and serves partitions to other nodes.
+func (n *Node) backups(secrets operator.Secrets) *operator.Gatherer {
+	return operator.NewGatherer(operator.Backups{
+		Store: n.store, Blocks: n.blocks, Version: n.version, Now: n.deps.Now, SecretID: func() string { return n.secrets.Load().Current().ID() },
+		Hold: func(rows []store.Entry) []store.Entry { return restore.Hold(rows, n.deps.Now()) }, Secrets: secrets,
+	}, n.deps.Transport, n.deps.Members, n.deps.Now)
 }
 
-// startBackups serves partitions to nodes that take backups and, if backup storage is configured,
-// takes part in scheduled backups. It returns a function that reports problems with the scheduled
-// backups.
-func (n *Node) startBackups(metrics prometheus.Registerer) (problems func() []apitypes.HealthProblem) {
-	gatherer := operator.NewGatherer(n.backups(), n.deps.Transport, n.deps.Members, n.deps.Now)
-	if n.deps.BackupStorage == nil {
-		return func() []apitypes.HealthProblem { return nil }
+// backupSettings is what scheduled backups depend on. The backup in progress is cancelled when it changes.
+type backupSettings struct {
+	to, keyID, key, recipients string
+	every                      time.Duration
+	keep                       int
+	withoutFiles               bool
+}
+
+// startBackups takes part in scheduled backups while they are configured.
+func (n *Node) startBackups(metrics prometheus.Registerer, gatherer *operator.Gatherer) error {
+	n.scheduled = backups.New(backups.Config{
+		Spool: n.cfg.Data, Take: gatherer.BackUp, Cluster: gatherer.Cluster, State: gatherer.State,
+		// A node with a full disk does not catch up, and reads from the other owners.
+		Able:      func() bool { return n.store.Active() || n.deps.Engine.Stats().ReadOnly },
+		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now, Log: n.log, Metrics: metrics,
+	})
+	var used backupSettings
+	changes := make(chan func(*backups.Config), 1) // the latest
+	n.parts.add("scheduled backups", n.onceServing(func(ctx context.Context) { n.scheduled.RunWith(ctx, changes) }))
+	return n.settings.Watch(func(e *settings.Effective) error {
+		next := backupSettings{e.BackupTo, e.BackupKeyID, e.BackupKey, strings.Join(e.BackupRecipients, ","), e.BackupEvery, e.BackupKeep, e.BackupWithoutFiles}
+		if next == used || e.Edge {
+			return nil
+		}
+		change, err := n.backupChange(e)
+		if err != nil {
+			return err
+		}
+		select {
+		case <-changes:
+		default:
+		}
+		used = next
+		changes <- change
+		return nil
+	})
+}
+
+func (n *Node) backupChange(e *settings.Effective) (func(*backups.Config), error) {
+	recipients, err := archive.ParseRecipients(e.BackupRecipients)
+	storage := n.deps.BackupStorage
+	if e.BackupTo != "" && storage == nil && err == nil {
+		storage, err = n.deps.OpenBackups(e.BackupTo, e.BackupKeyID, e.BackupKey)
 	}
-	cfg := backups.Config{
-		Storage: n.deps.BackupStorage, Location: n.cfg.BackupTo, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep,
-		Recipients: n.deps.BackupRecipients, Spool: n.cfg.Data,
-		Take: gatherer.BackUp, Cluster: gatherer.Cluster, Able: n.store.Active,
-		Transport: n.deps.Transport, Members: n.deps.Members,
-		Now: n.deps.Now, Log: n.log, Metrics: metrics,
+	if e.BackupTo != "" && err != nil {
+		return nil, fmt.Errorf("--backup-to: %w", err)
 	}
-	if !n.cfg.BackupWithoutFiles {
-		cfg.Block = n.blocks.Get
-	}
-	worker := backups.New(cfg)
-	n.parts.add("scheduled backups", n.onceServing(worker.Run))
-	return worker.Problems
+	return func(c *backups.Config) {
+		c.Storage, c.Location, c.Every, c.Keep, c.Recipients, c.Block = storage, e.BackupTo, e.BackupEvery, e.BackupKeep, recipients, n.blocks.Get
+		if e.BackupWithoutFiles {
+			c.Block = nil
+		}
+	}, nil
 }

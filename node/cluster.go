@@ -11,7 +11,9 @@ func (n *Node) confineNetwork() {
 	n.network = cluster.New(cluster.Config{
 		Transport: n.unconfined, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members, Seeds: n.deps.Seeds, Log: n.log,
 	})
-	if n.deps.Founding != nil && n.deps.Founding.Joins() != "" {
+	if n.deps.Cluster != "" {
+		_ = n.network.Bind(n.deps.Cluster) // as below
+	} else if n.deps.Founding != nil && n.deps.Founding.Joins() != "" {
 		_ = n.network.Bind(n.deps.Founding.Joins()) // it has no cluster and no topics yet, so this cannot fail
 	}
 	n.parts.add("the network of the cluster", n.network.Close)

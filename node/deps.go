@@ -65,10 +65,20 @@ type Deps struct {
 	ClockFile string
 	// AccessFile is the file that remembers the members-only setting across restarts; "" means none.
 	AccessFile string
-	// BackupStorage stores the scheduled backups; nil disables them.
+	// BackupStorage stores the scheduled backups, whatever --backup-to says. It may be nil.
 	BackupStorage archive.Storage
-	// BackupRecipients are the keys to which scheduled backups are encrypted, if any.
-	BackupRecipients archive.Recipients
+	// OpenBackups opens a --backup-to. It is required if that can be set.
+	OpenBackups func(location, keyID, key string) (archive.Storage, error)
+
+	// Settings are the cluster's settings as SaveSettings has last saved them. That may be nil.
+	Settings     config.Stored
+	SaveSettings func(config.Stored) error
+
+	// Cluster is the ID in the node's join token, or "". The node takes part in no other cluster.
+	Cluster string
+	// AddressProblem says why others cannot reach the node at the address that it advertises, and what to do. It may be nil.
+	AddressProblem func() (what, do string)
+
 	// Rejoins means that this node has been a member of a cluster. With an empty disk it
 	// must then rejoin that cluster instead of creating one.
 	Rejoins bool

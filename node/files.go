@@ -3,10 +3,13 @@ package node
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/health"
 	"grapevine/p2p"
 	"grapevine/services/integrations/objects"
 	"grapevine/services/platform/files"
@@ -62,16 +65,44 @@ func (n *Node) startFiles() *files.Service {
 	})
 }
 
-// problems returns a function that adds problems with files to those that others reports.
-func (n *Node) problems(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {
-	return func() []apitypes.HealthProblem {
-		missing := n.blocks.Missing()
-		if missing == 0 {
-			return others()
-		}
-		return append(others(), apitypes.HealthProblem{
+// fileProblems reports the blocks that this node lacks. It does not name their files, because health problems are public.
+func (n *Node) fileProblems() []apitypes.HealthProblem {
+	switch missing := n.blocks.Missing(); {
+	case len(n.blocks.Lost()) > 0:
+		return []apitypes.HealthProblem{{What: "file blocks are missing on all nodes, so their files cannot be read", Do: health.LostFilesAdvice, Severity: apitypes.HealthDegraded}}
+	case missing > 0:
+		return []apitypes.HealthProblem{{
 			What: fmt.Sprintf("%d file blocks are missing on this node and could not be copied from other nodes yet", missing),
-			Do:   "start the nodes that are down, and free space on full disks; if all nodes are up, the blocks are lost, so restore the files from a backup", Severity: apitypes.HealthDegraded,
-		})
+			Do:   "start the nodes that are down. If its disk is low, " + health.DiskAdvice, Severity: apitypes.HealthDegraded,
+		}}
 	}
+	return nil
+}
+
+// maxLostUses keeps the list of lost files within one message.
+const maxLostUses = 1500
+
+// lostFiles implements operator.Config.LostFiles.
+func (n *Node) lostFiles(ctx context.Context) (all []apitypes.LostFile, _ error) {
+	blocksOf, uses := map[string][]string{}, 0
+	for _, block := range n.blocks.Lost() {
+		ids, err := files.Using(n.store.ScanIndexHeld, block)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range ids {
+			blocksOf[id] = append(blocksOf[id], block.String())
+		}
+		if uses += len(ids); uses > maxLostUses {
+			break
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(blocksOf)) {
+		f := apitypes.LostFile{ID: id, Blocks: blocksOf[id]}
+		if ctx.Err() == nil {
+			f.What = files.Describe(ctx, n.store, id)
+		}
+		all = append(all, f)
+	}
+	return all, nil
 }

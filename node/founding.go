@@ -15,8 +15,6 @@ import (
 
 	"grapevine/node/config"
 	"grapevine/node/founding"
-	"grapevine/services/platform/schema"
-	"grapevine/store"
 )
 
 // ErrRestart is returned by Run if the node has given up the cluster that it founded by mistake. A node
@@ -68,11 +66,6 @@ func (m *Machine) ownCluster() (id string, alone bool) {
 	}
 	members := view.Members()
 	return view.Cluster().ID, len(members) == 1 && members[0].Node == m.ID()
-}
-
-func (m *Machine) hasNoAccounts(ctx context.Context) bool {
-	users, coverage, err := m.store.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyUser, Limit: 1})
-	return (err == nil || errors.Is(err, store.ErrNotFound)) && len(users) == 0 && coverage.Answered == coverage.Asked
 }
 
 func (m *Machine) callers() (from []netip.Addr, since time.Time) {

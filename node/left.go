@@ -25,6 +25,9 @@ func checkLeft(dir string) error {
 	return fmt.Errorf("%w: the other nodes have the data in %s, so delete it and disable the service; to rejoin, start the node with an empty --data, the secret and --join", ErrLeft, dir)
 }
 
+// HasLeft reports whether the node of a data directory has left its cluster.
+func HasLeft(dir string) bool { return errors.Is(checkLeft(dir), ErrLeft) }
+
 func markLeft(dir string) error {
 	if err := os.WriteFile(filepath.Join(dir, leftFile), nil, 0o600); err != nil {
 		return fmt.Errorf("recording that the node has left: %w", err)

@@ -22,13 +22,13 @@ import (
 	"grapevine/node/certs"
 	"grapevine/node/config"
 	"grapevine/node/front/dns"
+	"grapevine/node/join"
 	"grapevine/node/rotation"
 	"grapevine/p2p"
 	"grapevine/p2p/libp2pnet"
 	"grapevine/p2p/swim"
 	"grapevine/services/discovery/search/segments"
 	"grapevine/services/platform/secrets"
-	"grapevine/store/archive"
 	"grapevine/store/backupstore"
 	"grapevine/store/badgerdb"
 	"grapevine/store/blocks"
@@ -93,7 +93,12 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	deps.RosterFile = filepath.Join(cfg.Data, "roster.json")
 	deps.Process, deps.Usage = processMetrics()
 	m.Metrics = append(prometheus.Gatherers{metrics}, deps.Process...)
-	_, err := cfg.FindSecret()
+	deps.OpenBackups, deps.SaveSettings = backupstore.OpenWithKeys, func(s config.Stored) error { return saveSettings(cfg, s) }
+	cfg, err := withCluster(ctx, cfg, &deps, log)
+	if err != nil {
+		return err
+	}
+	_, err = cfg.FindSecret()
 	deps.SecretGiven = err == nil
 	if deps.Secret, err = cfg.LoadSecret(); err != nil {
 		return err
@@ -150,18 +155,6 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	}
 	m.base.add("the search index files", index.Close)
 	deps.Index = index
-	if cfg.BackupTo != "" && !cfg.Edge {
-		at, err := archive.ParseLocation(cfg.BackupTo)
-		if err == nil {
-			deps.BackupStorage, err = backupstore.Open(at)
-		}
-		if err != nil {
-			return fmt.Errorf("--backup-to: %w", err)
-		}
-		if deps.BackupRecipients, err = archive.ParseRecipients(cfg.BackupRecipients); err != nil {
-			return fmt.Errorf("--backup-recipients: %w", err)
-		}
-	}
 	if err := m.listen(cfg, deps.Keeper.Keyring(), metrics); err != nil {
 		return err
 	}
@@ -178,17 +171,18 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		m.swim.RefusePrevious()
 	}
 	deps.Transport, deps.Broadcaster, deps.Members = m.host, m.host, m.swim
-	deps.Reachable, deps.Rejoins = m.host.Reachable, m.rejoins && !deps.Founding.NeverHadCluster() || deps.Founding.Joins() != ""
+	deps.Reachable, deps.Rejoins = m.host.Reachable, m.rejoins && !deps.Founding.NeverHadCluster() || deps.Founding.Joins() != "" || deps.Cluster != ""
 	if m.admin != nil {
 		deps.Admin = m.scheme + m.ready.Admin
 	}
 	deps.Founders = func() []string { return m.swim.SeedAddrs(ctx) }
-	deps.Seeds, deps.Revoked = m.swim.Seeds, m.swim.Revoked()
+	deps.Seeds, deps.Revoked, deps.AddressProblem = m.swim.Seeds, m.swim.Revoked(), m.swim.AddressProblem
 	m.Node, err = assemble(cfg, deps, log, metrics)
 	if err != nil {
 		return err
 	}
 	m.parts.add("the node", m.Node.Close)
+	m.swim.HandleGuests(join.Greeting, m.joinTokens.Serve)
 	m.watchFounding()
 	m.parts.add("load estimation", until(func(ctx context.Context) {
 		m.operator.EstimateLoad(ctx, badgerdb.DefaultMinFreeBytes)
@@ -348,7 +342,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, keeper *ro
 	m.swim, err = swim.New(ctx, swim.Config{
 		Self: m.host.Self(), Name: cfg.NodeName(), Edge: cfg.Edge, Key: key, Secrets: keeper.Access().Secrets, Revoked: keeper.IsRevoked, Listen: cfg.Gossip, Port: usual.load(), Advertise: gossipHost,
 		Addrs: p2p.Addrs{P2P: m.host.Addr(), HTTP: apitypes.Address(m.scheme + httpAddr)}, Join: cfg.Join,
-		Fallback: ownHost, Retired: keeper.Access().Retired, Connected: m.host.Reachable,
+		IsGuessed: cfg.Advertise == "", Fallback: ownHost, Retired: keeper.Access().Retired, Connected: m.host.Reachable,
 		Answered: m.host.Answered, Remembered: remembered, Save: func(addrs []string) { peers.save(addrs, log) },
 		Log: log, Metrics: metrics,
 	})

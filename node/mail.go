@@ -5,15 +5,22 @@ import (
 	"fmt"
 
 	"grapevine/node/outbound/mail"
+	"grapevine/node/settings"
 	"grapevine/services/social"
 )
 
 // startMail starts to send e-mail. It needs n.jobs.
 func (n *Node) startMail(resets func(ctx context.Context, username, address string) ([]social.MailMessage, error)) (err error) {
-	n.mail, err = mail.New(mail.Config{
-		Server: n.cfg.SMTP, PasswordFile: n.cfg.SMTPPasswordFile, From: n.cfg.MailFrom, Templates: n.cfg.MailTemplates, PublicURL: n.cfg.PublicURL,
+	cfg := mail.Config{
+		PasswordFile: n.cfg.SMTPPasswordFile, Templates: n.cfg.MailTemplates, PublicURL: n.cfg.PublicURL,
 		Dial: n.deps.DialMail, Version: n.version, Secrets: n.secrets, Jobs: n.jobs, Resets: resets, Now: n.deps.Now, Log: n.log,
-	})
+	}
+	if n.mail, err = mail.New(cfg); err == nil {
+		err = n.settings.Watch(func(e *settings.Effective) error {
+			cfg.Server, cfg.Password, cfg.From = e.SMTP, e.SMTPPassword, e.MailFrom
+			return n.mail.SetServer(cfg)
+		})
+	}
 	if err != nil {
 		return fmt.Errorf("mail: %w", err)
 	}

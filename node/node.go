@@ -28,12 +28,15 @@ import (
 	"grapevine/node/front/mastodon"
 	"grapevine/node/front/pages"
 	"grapevine/node/httpapi"
+	"grapevine/node/join"
+	"grapevine/node/ops/backups"
 	"grapevine/node/ops/operator"
 	"grapevine/node/ops/roster"
 	"grapevine/node/ops/trace"
 	"grapevine/node/outbound/mail"
 	"grapevine/node/rotation"
 	"grapevine/node/routing"
+	"grapevine/node/settings"
 	"grapevine/node/upgrade"
 	"grapevine/p2p"
 	"grapevine/p2p/cluster"
@@ -91,6 +94,9 @@ type Node struct {
 	unconfined p2p.Transport // only for nodes that have no cluster yet
 	keeper     *rotation.Keeper
 	upgrade    *upgrade.Tracker
+	settings   *settings.Store
+	joinTokens *join.Server
+	scheduled  *backups.Worker
 	version    schema.ClusterVersion
 	secrets    *secrets.Keyring
 	store      *replica.Store
@@ -157,16 +163,19 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return err
 	}
 	n.trackVersion(metrics)
+	n.openSettings()
 	if err := n.openStore(metrics); err != nil {
 		return err
 	}
 	n.parts.add("the clock", until(n.runClock))
 	n.parts.add("the rotation of the secret", n.onceServing(n.keeper.Run))
+	n.parts.add("the settings of the cluster", n.onceServing(n.settings.Run))
+	n.startJoinTokens()
 	n.parts.add("the upgrade", n.onceServing(n.upgrade.Run))
 	if err := n.openCache(metrics); err != nil {
 		return err
 	}
-	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, Version: n.version, PublicURL: n.cfg.PublicURL}
+	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, Version: n.version, PublicURL: n.cfg.PublicURL, Secrets: n.secrets, Cluster: n.network.ID}
 	n.invalidators.add(rules.Invalidate)
 	n.policy, n.foreign = rules, oldids.New(n.store, rules, n.cache)
 	signer := n.newSigner()
@@ -258,12 +267,14 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	trending, counter := n.startTrends(metrics, postService)
 	n.startRestoring(accounts, relations)
 	n.takeActivities()
+	restorer := n.backups(restoredSecrets{n.keeper, accounts, n.federation, pushes})
+	if err := n.startBackups(metrics, restorer); err != nil {
+		return err
+	}
 	n.startOperator(metrics, accounts, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
 	conversationService := conversations.New(n.store, postService, accounts, n.store.Watermarks())
 	insightService, census := n.startInsights()
 	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Secrets: n.secrets, Now: n.deps.Now})
-	restorer := n.backups()
-	restorer.Secrets = restoredSecrets{n.keeper, accounts, n.federation, pushes}
 	imports, takeovers := n.makeImports(accounts, postService, grants, pushes, moderators)
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Previews: previewService,
@@ -291,6 +302,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Insights:      insightService,
 		Bulk:          imports, Takeover: takeovers, Foreign: n.foreign,
 		Cluster: n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper, Upgrade: n.upgrade,
+		ClusterSettings: n.settings, JoinTokens: n.joinTokens, BackupList: n.scheduled, LostFiles: n.operator,
 		Applications: &changes.Applications{Secrets: n.secrets, Rows: n.store, Now: n.deps.Now},
 		Secrets:      n.secrets,
 		Log:          n.log, Metrics: metrics, Process: n.deps.Process,
@@ -355,7 +367,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 	n.store, err = replica.Open(replica.Config{
 		Self: n.deps.Transport.Self(), Engine: n.deps.Engine,
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
-		Cluster: &joining{Network: n.network, keeper: n.keeper}, Router: n.deps.Router, Yield: n.deps.Yield,
+		Cluster: &joining{Network: n.network, keeper: n.keeper, settings: n.settings, wanted: n.deps.Cluster}, Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, AutoWeight: n.autoWeight(), Zone: n.cfg.Zone, Edge: n.cfg.Edge,
 		Indexed: schema.Indexed, Cached: cached, Defaults: schema.Defaults, Stamp: schema.Stamp, Admit: n.version.Admit, Coordinated: n.coordinated,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
@@ -394,9 +406,10 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService, Users: accounts,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed, ExplainDelivery: n.federation.ExplainDelivery,
 		Version: Version(), Formats: Formats(), Upgrade: n.upgrade, Started: n.started, Joins: n.joins, Strangers: n.network.Strangers, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
-		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
+		Settings: func() []string { return n.settings.Current().Common() }, LostFiles: n.lostFiles,
+		Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate, HasOverdue: n.restoring.HasOverdue,
-		Problems: n.withSecrets(n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics))))),
+		Problems: n.withWrongDomain(n.withRefusedNodes(n.problems)),
 		Revoke:   n.keeper.Revoke, Roster: members, Revoked: n.isRevoked,
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
 		Founding:  n.deps.Founding, SystemClock: n.systemClock, ClockProblem: n.clock.Problem,
@@ -412,7 +425,7 @@ func (n *Node) ownerCount(slot store.Slot) int {
 
 // joins reports whether --join names a node besides this one.
 func (n *Node) joins() bool {
-	return len(n.cfg.Join) > 0 && (n.deps.Founders == nil || len(n.deps.Founders()) > 1)
+	return n.deps.Cluster == "" && len(n.cfg.Join) > 0 && (n.deps.Founders == nil || len(n.deps.Founders()) > 1)
 }
 
 // coordinated counts a write for the hot keys, and passes it to Deps.Coordinated.
@@ -435,7 +448,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Gather:      true,
 		Work:        n.store.Watermarks().Tracker,
 		Rules: rules.New(rules.Config{
-			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, WantedCard: n.wantedCard(), HasRelays: n.policy.HasRelays, Now: n.deps.Now,
+			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, WantedCard: n.wantedCard, HasRelays: n.policy.HasRelays, Now: n.deps.Now,
 			HasFederated: func(ctx context.Context) (bool, error) {
 				f, err := n.policy.Federation(ctx)
 				return f.Domain != "", err

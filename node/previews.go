@@ -8,9 +8,9 @@ import (
 	"grapevine/services/social"
 )
 
-// web returns what fetches the pages that posts link to, or nil if there are no previews.
+// web returns what fetches the pages that posts link to.
 func (n *Node) web() previews.Web {
-	if n.deps.Web == nil && n.cfg.LinkPreviews {
+	if n.deps.Web == nil {
 		return outbound.NewReader(n.permitted(), n.cfg.WebhookAllowPrivate).Except(n.blocksDomain)
 	}
 	return n.deps.Web
@@ -30,15 +30,17 @@ func (n *Node) links() previews.Links {
 	return previews.Links{PublicURL: n.cfg.PublicURL, Now: n.deps.Now}
 }
 
-// wantedCard returns fanout.Config.WantedCard.
-func (n *Node) wantedCard() func(social.Post) string {
-	if n.web() == nil {
-		return nil
+func (n *Node) previewsAreOff() bool { return n.deps.Web == nil && !n.settings.Current().LinkPreviews }
+
+// wantedCard implements rules.Config.WantedCard.
+func (n *Node) wantedCard(p social.Post) string {
+	if n.previewsAreOff() {
+		return ""
 	}
-	return n.links().Wanted
+	return n.links().Wanted(p)
 }
 
 // makePreviews returns the service that previews links.
 func (n *Node) makePreviews(posts previews.Posts, media previews.Media) *previews.Service {
-	return &previews.Service{Links: n.links(), Rows: n.store, Posts: posts, Media: media, Web: n.web()}
+	return &previews.Service{Links: n.links(), Rows: n.store, Posts: posts, Media: media, Web: n.web(), IsOff: n.previewsAreOff}
 }

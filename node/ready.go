@@ -1,7 +1,9 @@
 package node
 
 import (
+	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"grapevine/node/config"
@@ -32,6 +34,10 @@ func (n *Node) announceReady(ctx context.Context, ready config.Ready) {
 		return
 	}
 	n.log.Info("serving", "http", ready.HTTP, "p2p", ready.P2P, "gossip", ready.Gossip, "id", ready.ID)
+	if code := n.FirstAdminCode(ctx); code != "" {
+		ready.FirstAdmin = cmp.Or(strings.TrimSuffix(n.cfg.PublicURL, "/"), ready.URL) + "/#/join/" + code
+		n.log.Info("this community is new: sign up as its first admin with this link, which works once, within a week", "link", ready.FirstAdmin)
+	}
 	if n.cfg.OnReady != nil {
 		n.cfg.OnReady(ready)
 	}

@@ -11,11 +11,13 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 
 	"grapevine/node/atomicfile"
 	"grapevine/node/config"
+	"grapevine/node/settings"
 )
 
 const (
@@ -63,7 +65,6 @@ func ReadRecord(dir string) (Record, error) {
 // keepRecord writes the record and locks it to show that the node is running. Failure is not fatal,
 // since the node must also start on a full disk.
 func (m *Machine) keepRecord() {
-	joined := m.store.Ring() != nil
 	err := m.saveRecord()
 	if err == nil {
 		err = m.lockRecord()
@@ -73,13 +74,16 @@ func (m *Machine) keepRecord() {
 		m.log.Warn("could not record the node's address and settings; commands need --node and --secret-file until it is restarted", "error", err)
 		return
 	}
-	if joined {
-		return
-	}
-	m.parts.add("the record", m.onceServing(func(context.Context) {
+	update := func() {
 		if err := m.saveRecord(); err != nil {
 			m.log.Warn("could not record the cluster's settings", "error", err)
 		}
+	}
+	m.parts.add("the record", m.onceServing(func(context.Context) {
+		_ = m.settings.Watch(func(*settings.Effective) error {
+			update()
+			return nil
+		})
 	}))
 }
 
@@ -94,7 +98,7 @@ func (m *Machine) lockRecord() error {
 }
 
 func (m *Machine) saveRecord() (err error) {
-	r := Record{URL: m.localURL(m.listener, m.ready.HTTP), Settings: m.settings()}
+	r := Record{URL: m.localURL(m.listener, m.ready.HTTP), Settings: m.settingsInEffect()}
 	if m.admin != nil {
 		r.Admin = m.localURL(m.admin, m.ready.Admin)
 	}
@@ -113,16 +117,21 @@ func (m *Machine) saveRecord() (err error) {
 	return atomicfile.Write(filepath.Join(m.cfg.Data, recordFile), text)
 }
 
-// settings returns the node's settings, with the cluster's values where these take precedence.
-func (m *Machine) settings() []config.Setting {
+// settingsInEffect returns the node's settings, with the cluster's values where these take precedence.
+func (m *Machine) settingsInEffect() []config.Setting {
 	all, ring := m.cfg.Settings(), m.store.Ring()
+	for i, s := range m.settings.Current().Settings() {
+		if slices.Contains(config.LiveSettings(), s.Name) {
+			all[i] = s
+		}
+	}
 	if ring == nil {
 		return all
 	}
 	fixed := map[string]string{"copies": strconv.Itoa(ring.Cluster().Copies), "partition-bits": strconv.Itoa(int(ring.Cluster().PartitionBits))}
 	for i, s := range all {
 		if value := cmp.Or(fixed[s.Name], s.Value); value != s.Value {
-			all[i].Value, all[i].Source = value, "cluster"
+			all[i].Value, all[i].Source = value, config.FromCluster
 		}
 	}
 	return all

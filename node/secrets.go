@@ -2,11 +2,14 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync/atomic"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/join"
 	"grapevine/node/rotation"
+	"grapevine/node/settings"
 	"grapevine/p2p/cluster"
 	"grapevine/services/accounts/users"
 	"grapevine/services/federation"
@@ -31,11 +34,14 @@ func (n *Node) attachSecrets() (err error) {
 	return nil
 }
 
-// joining is the network as the store sees it: a node gets no ring before it has the cluster's earlier secrets.
+// joining is the network as the store sees it: a node gets no ring before it has the cluster's earlier secrets, and has asked for its settings.
 type joining struct {
 	*cluster.Network
-	keeper *rotation.Keeper
-	found  atomic.Bool // otherwise the cluster is new, or the one on this node's disk
+	keeper   *rotation.Keeper
+	settings *settings.Store
+	wanted   string // Deps.Cluster
+	isBound  bool
+	found    atomic.Bool // otherwise the cluster is new, or the one on this node's disk
 }
 
 // Find implements replica.Cluster.
@@ -49,6 +55,9 @@ func (j *joining) Find(ctx context.Context) error {
 
 // Bind implements replica.Cluster.
 func (j *joining) Bind(id string) error {
+	if j.wanted != "" && id != j.wanted {
+		return &join.Refusal{Reason: fmt.Sprintf("the join token is for cluster %s, but this node's data belongs to cluster %s", j.wanted, id), Do: otherClusterAdvice}
+	}
 	if j.found.Load() { // gossip can bring a ring before Find has succeeded
 		if err := j.keeper.Fetch(context.Background()); err != nil {
 			return err
@@ -58,6 +67,15 @@ func (j *joining) Bind(id string) error {
 		return err
 	}
 	j.keeper.Joined()
+	if j.isBound {
+		return nil
+	}
+	if err := j.settings.Bind(id); err != nil {
+		return err
+	}
+	if j.isBound = true; j.found.Load() {
+		j.settings.Sync(context.Background())
+	}
 	return nil
 }
 
@@ -95,9 +113,4 @@ func (r restoredSecrets) Adopt(ctx context.Context, rows []store.Entry) error {
 	err := r.keeper.LoadRows(ctx)
 	r.keeper.Spread(ctx)
 	return err
-}
-
-// withSecrets adds the problems of a rotation to those that others reports.
-func (n *Node) withSecrets(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {
-	return func() []apitypes.HealthProblem { return append(others(), n.keeper.Problems()...) }
 }

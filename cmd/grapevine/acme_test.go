@@ -359,6 +359,8 @@ func TestDoctorSaysWhyThereIsNoCertificate(t *testing.T) {
 	if got := s.certificateFindings("--node", n.URL); !strings.Contains(got, "failed") || strings.Contains(got, "urn:") {
 		t.Errorf("without the operator token, doctor says %q", got)
 	}
+	s.ca.Route(n.PublicHTTP, n.PublicHTTPS)
+	s.await("opening the ports helps", func() bool { return !strings.Contains(s.certificateFindings("--data", n.data), "no certificate") })
 }
 
 func TestPortInUseIsReportedWithItsFlagAndFix(t *testing.T) {

@@ -15,9 +15,9 @@ func (c *console) adaptAdvice(do string, as operator) string {
 	secret := secretPlaceholder
 	switch {
 	case as.SecretFile != "":
-		secret = " --secret-file " + as.SecretFile
+		secret = " --secret-file " + shellWord(as.SecretFile)
 	case as.Data != "":
-		secret = " --data " + as.Data
+		secret = " --data " + shellWord(as.Data)
 	case c.secret != "":
 		secret = ""
 	}
@@ -26,7 +26,7 @@ func (c *console) adaptAdvice(do string, as operator) string {
 		if strings.Contains(command, " --node ") {
 			asking = ""
 			if as.SecretFile == "" && as.Data != "" { // the directory belongs to another node
-				secret = " --secret-file " + secretFileOf(as.Data)
+				secret = " --secret-file " + shellWord(secretFileOf(as.Data))
 			}
 		}
 		return strings.TrimSuffix(strings.Replace(command, secretPlaceholder, secret, 1), "`") + asking + "`"

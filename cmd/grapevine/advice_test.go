@@ -20,8 +20,7 @@ var advisedCommand = regexp.MustCompile("`grapevine ([^`]*)`")
 // newParser returns the parser of the command line.
 func newParser(t *testing.T) *kong.Kong {
 	t.Helper()
-	g := grammar{Run: nodeVerb{newSettings()}}
-	g.Config.Print.Settings = newSettings()
+	g := newGrammar()
 	parser, err := kong.New(&g)
 	if err != nil {
 		t.Fatal(err)

@@ -19,8 +19,9 @@ import (
 
 // backupVerbs create and verify backups.
 type backupVerbs struct {
-	Make   backupVerb `cmd:"" default:"withargs" help:"Write a backup. This is the default, so you can omit make."`
-	Verify verifyVerb `cmd:"" help:"Check that a backup is complete and undamaged."`
+	Make   backupVerb     `cmd:"" default:"withargs" help:"Write a backup. This is the default, so you can omit make."`
+	List   backupListVerb `cmd:"" help:"List the backups in a directory or bucket, with their state."`
+	Verify verifyVerb     `cmd:"" help:"Check that a backup is complete and undamaged."`
 }
 
 // Help implements kong.HelpProvider.
@@ -153,6 +154,7 @@ func (v *verifyVerb) Run(c *console) error {
 	defer f.Close()
 	summary, err := archive.Verify(f)
 	if err != nil {
+		c.reportDamage(v.File, err)
 		if explained := withInvalidBackupAdvice(v.File, err); !errors.Is(err, explained) {
 			return explained
 		}
@@ -200,12 +202,14 @@ type backupReport struct {
 	Lacking    int64     `json:"lacking,omitempty"` // blocks that no node could supply
 	Bytes      int64     `json:"bytes"`
 	Digest     string    `json:"digest"`
+	Secret     string    `json:"secret,omitempty"` // the ID of the one that a restore needs
 }
 
 func (c *console) summarize(file string, s archive.Summary) error {
 	r := backupReport{
 		File: file, Cluster: s.Header.Cluster, Node: s.Header.Node, Taken: s.Header.Taken,
 		Partitions: s.Partitions, Of: s.Header.Partitions(), Rows: s.Rows, Files: s.Header.Files, Blocks: s.Blocks, Lacking: s.Lacking, Bytes: s.Bytes, Digest: s.Digest,
+		Secret: s.Header.Secret,
 	}
 	if c.json {
 		return c.encode(r)
@@ -216,6 +220,9 @@ func (c *console) summarize(file string, s archive.Summary) error {
 	}
 	fmt.Fprintf(c.out, "%s is a complete backup of %s, taken %s: %d of %d partitions, %d rows, %s, %d bytes, digest %s.\n",
 		file, of, r.Taken.Format(time.RFC3339), r.Partitions, r.Of, r.Rows, r.content(), r.Bytes, r.Digest)
+	if r.Secret != "" {
+		fmt.Fprintf(c.out, "To restore it, use the cluster secret with the ID %s.\n", r.Secret)
+	}
 	c.reportLacking(r.Lacking)
 	return nil
 }
@@ -258,6 +265,7 @@ type restoreVerb struct {
 	File  string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
 	Force bool   `xor:"whole" help:"Restore into a cluster that is not empty, to continue an interrupted restore. This brings back data deleted since the backup."`
 
+	Files    bool   `env:"-" xor:"whole" help:"Restore only the contents of the files that status reports as lost, into a cluster in use."`
 	Account  string `env:"-" xor:"whole" placeholder:"NAME" help:"Restore only this deleted or damaged account, into a cluster in use. Its name at the time of the backup, or its ID."`
 	Username string `env:"-" placeholder:"NAME" help:"With --account: a new name for a deleted account whose name has been taken."`
 
@@ -283,6 +291,26 @@ const undoneByRestore = "whatever was revoked after the backup is valid again, a
 	"If the secret was rotated or a node was revoked since, the old secret and its operator token open this cluster: " +
 	"run `grapevine secret rotate --replace all --secret-file FILE` before you make it reachable"
 
+const settingsNotRestored = "settings that were stored in the original cluster, such as mail and backups, are not in a backup. " +
+	"If this cluster replaces it, set them again; see `grapevine config set --help`"
+
+// checkSecret warns, and asks in a terminal, if the cluster has another secret than the backup needs. It returns what it has listed.
+func (v *restoreVerb) checkSecret(c *console, api *client.Client, file io.ReadSeeker) (client.Unreadable, error) {
+	check, err := api.CheckSecret(c.ctx, file)
+	if err != nil {
+		return check.Unreadable, v.failed(c, err)
+	}
+	if !check.Differs {
+		return check.Unreadable, nil
+	}
+	if check.Needs != "" {
+		fmt.Fprintf(c.err, "Warning: the backup needs the secret with the ID %s, but this cluster has %s. Nothing has been restored yet. "+
+			"To keep logins and keys, restore into a new cluster that is started with that secret.\n", check.Needs, check.Has)
+	}
+	warnOfUnreadable(c, check.Unreadable)
+	return check.Unreadable, v.confirm(c, "restore %s with another secret, which logs everybody out", v.File)
+}
+
 func (v *restoreVerb) Run(c *console) error {
 	if v.Username != "" && v.Account == "" {
 		return usage{errors.New("--username needs --account")}
@@ -300,6 +328,9 @@ func (v *restoreVerb) Run(c *console) error {
 	if v.Account != "" {
 		return v.restoreAccount(c, api, f)
 	}
+	if v.Files {
+		return v.restoreFiles(c, api, f)
+	}
 	if v.Force {
 		ring, err := api.Ring(c.ctx)
 		if err != nil {
@@ -309,16 +340,24 @@ func (v *restoreVerb) Run(c *console) error {
 			return err
 		}
 	}
+	warned, err := v.checkSecret(c, api, f)
+	if err != nil {
+		return err
+	}
 	var unreadable client.Unreadable
 	summary, err := api.RestoreAndCount(c.ctx, f, v.Force, c.progress("rows"), &unreadable)
 	if err != nil {
 		return v.failed(c, err)
 	}
-	warnOfUnreadable(c, unreadable)
+	if unreadable != warned {
+		warnOfUnreadable(c, unreadable)
+	}
 	undone := c.adaptAdvice(undoneByRestore, v.operator)
 	fmt.Fprintf(c.err, "Warning: %s.\n", undone)
+	notRestored := c.adaptAdvice(settingsNotRestored, v.operator)
+	fmt.Fprintf(c.err, "Note: %s.\n", notRestored)
 	if c.json {
-		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "lacking": summary.Lacking, "digest": summary.Digest, "unreadable": unreadable, "notes": []string{undone}})
+		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "lacking": summary.Lacking, "digest": summary.Digest, "unreadable": unreadable, "notes": []string{undone, notRestored}})
 	}
 	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists are being rebuilt in the background.\n", summary.Rows, v.File)
 	c.reportLacking(summary.Lacking)

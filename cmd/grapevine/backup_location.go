@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"grapevine/node/ops/backups"
 	"grapevine/store/archive"
 	"grapevine/store/backupstore"
 )
@@ -38,6 +39,21 @@ func storageOf(file string) (archive.Storage, string, error) {
 		return nil, "", usage{err}
 	}
 	return kept, name, nil
+}
+
+// locationOf reverses storageOf.
+func locationOf(storage, name string) string {
+	if bucket, query, ok := strings.Cut(storage, "?"); ok && strings.Contains(bucket, "://") {
+		return locationOf(bucket, name) + "?" + query
+	}
+	return strings.TrimSuffix(storage, "/") + "/" + name
+}
+
+// reportDamage tells the cluster that made a scheduled backup if err is damage in it.
+func (c *console) reportDamage(file string, err error) {
+	if kept, name, invalid := storageOf(file); invalid == nil && backups.ReportDamage(c.ctx, kept, name, err) {
+		fmt.Fprintln(c.err, "The damage is now marked in the catalog. If the cluster is running, it replaces what it can, starting within a minute for its newest backup.")
+	}
 }
 
 // withStorageAdvice adds advice to an error from backup storage.

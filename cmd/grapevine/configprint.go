@@ -12,9 +12,12 @@ import (
 	"grapevine/node/config"
 )
 
-// configVerbs show the settings of a node.
+// configVerbs show the settings of a node, and change those of the cluster.
 type configVerbs struct {
 	Print   configPrintVerb   `cmd:"" help:"Show the settings in effect, and where each comes from."`
+	Set     configSetVerb     `cmd:"" help:"Store settings such as mail and backups in the cluster, for all nodes."`
+	Unset   configUnsetVerb   `cmd:"" help:"Remove settings from the cluster."`
+	List    configListVerb    `cmd:"" help:"List the settings that are stored in the cluster."`
 	Example configExampleVerb `cmd:"" help:"Print a file for --config that explains all settings."`
 }
 
@@ -27,8 +30,8 @@ func (configPrintVerb) Help() string {
 	return `With --data alone, it shows the settings of the node that is running in that directory.
 
 With --config or other settings, or if no node is running there, it shows what grapevine node would
-start with. A flag overrides the environment, which overrides the --config file. Errors are listed,
-with exit code 2. Secrets are never printed.
+start with. A flag overrides the environment, which overrides the --config file, which overrides the
+cluster. Errors are listed, with exit code 2. Secrets are never printed.
 
   grapevine config print --data /var/lib/grapevine
   grapevine config print --config /etc/grapevine.yaml --data d`

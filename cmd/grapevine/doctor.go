@@ -26,6 +26,7 @@ func (doctorVerb) Help() string {
 missing or expiring certificates, mixed versions, inconsistent zones, addresses and settings, and
 growing backlogs. With a --public-url, it also checks for email, backups, a sign-up limit and open
 metrics. If the community federates, it visits that URL as another server would.
+It also says in how many days each disk will be full, from its growth in the last week.
 Each finding says what to do. Exit code 0 means that nothing was found.
 
   grapevine doctor --secret-file secret
@@ -56,6 +57,7 @@ func (v *doctorVerb) Run(c *console) error {
 		r.Bundle = v.Bundle
 	}
 	for i := range r.Findings {
+		c.nameLostFiles(&r.Findings[i].Finding)
 		r.Findings[i].Do = c.adaptAdvice(r.Findings[i].Do, v.operator)
 	}
 	if c.json {
@@ -205,7 +207,9 @@ func (d diagnosis) print(c *console) {
 		fmt.Fprintf(c.out, "%s %s\n", c.paint(green, "✓"), name)
 	}
 	for _, f := range d.Disks {
-		fmt.Fprintf(c.out, "- %s\n", f.Text)
+		if !slices.ContainsFunc(d.Findings, func(found checkFinding) bool { return found.What == f.Text }) {
+			fmt.Fprintf(c.out, "- %s\n", f.Text)
+		}
 	}
 	for _, name := range d.Skipped {
 		fmt.Fprintf(c.out, "- %s: not checked, needs the operator token: add --secret-file FILE or --data DIR, or set GRAPEVINE_TOKEN\n", name)
@@ -382,7 +386,7 @@ func unreachable(nodes []client.NodeReport) (found []client.Finding) {
 		if v.Member.P2P != "" && loopback(v) {
 			found = append(found, client.Finding{
 				What: fmt.Sprintf("node %s advertises %s, a loopback address that other machines cannot reach", short(v.Member.ID), v.Member.P2P),
-				Do:   "start it with --advertise HOST, an address that the others can reach",
+				Do:   "start it with --advertise HOST, an address that the others can reach, and without a loopback address in --p2p and --gossip",
 			})
 		}
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"grapevine/node/apitypes"
@@ -65,11 +66,11 @@ type diskForecast struct {
 	Text      string   `json:"text"`
 }
 
-// forecasts returns one for each node that stores data.
+// forecasts returns one for each node, except those that have given up their data.
 func (x examination) forecasts() []diskForecast {
 	all := []diskForecast{}
 	for _, a := range x.loads {
-		if a.err != nil || a.member.Weight == 0 {
+		if a.err != nil || a.member.Weight == 0 && !a.member.Edge {
 			continue
 		}
 		disk, g := a.value.Disk, x.growth[a.member.ID]
@@ -85,11 +86,18 @@ func (x examination) forecasts() []diskForecast {
 			f.Text += ", and has used none in the last " + roughly(g.observed)
 		default:
 			f.DaysLeft = new(room / g.bytesPerDay)
-			f.Text += fmt.Sprintf("; at the rate of the last %s, it will be full in %.1f days", roughly(g.observed), *f.DaysLeft)
+			f.Text += fmt.Sprintf("; at the rate of the last %s, it will be full in %s", roughly(g.observed), days(*f.DaysLeft))
 		}
 		all = append(all, f)
 	}
 	return all
+}
+
+func days(n float64) string {
+	if n < 1 {
+		return "less than 1 day"
+	}
+	return count(int(math.Round(n)), "day")
 }
 
 // roughly formats a duration in the largest unit of which it has two.

@@ -32,6 +32,7 @@ type publicRisk struct {
 }
 
 func publicRisks() []publicRisk {
+	const onEachNode = "; change every such node, and restart one at a time"
 	without := func(setting string) func(publicNode) bool {
 		return func(n publicNode) bool { return !n.has(setting) }
 	}
@@ -40,31 +41,31 @@ func publicRisks() []publicRisk {
 			return strings.HasPrefix(n.Settings.PublicURL, "http:") && !client.OnLoopback(n.Settings.PublicURL)
 		},
 		"--public-url is not HTTPS: passwords and tokens cross the internet in clear text, and most apps refuse to connect",
-		"use an https:// URL, with --acme to get a certificate or with a TLS proxy in front of the nodes",
+		"use an https:// URL, with --acme to get a certificate or with a TLS proxy in front of the nodes" + onEachNode,
 	}, {
 		without("smtp"),
 		"there is no SMTP server: members get no email, and password reset codes are written to the log",
-		"set --smtp smtp://USER@HOST:587, --smtp-password-file FILE and --mail-from ADDRESS",
+		"run `grapevine config set --smtp smtp://USER@HOST:587 --smtp-password-file PASSWORD-FILE --mail-from ADDRESS --secret-file FILE`",
 	}, {
 		without("backup-to"),
 		"there are no scheduled backups: replicas do not protect against mistakes, or the loss of all machines",
-		"set --backup-to s3://BUCKET/PREFIX, or a directory on other storage",
+		"run `grapevine config set --backup-to s3://BUCKET/PREFIX --secret-file FILE`, or name a directory on other storage",
 	}, {
 		func(n publicNode) bool { return n.has("backup-to") && !n.has("backup-recipients") },
 		"scheduled backups are not encrypted: whoever can read them can read direct messages and email addresses",
-		"make a key with `age-keygen -o backup-key.txt`, keep that file away from the nodes, and set --backup-recipients to its public key",
+		"make a key with `age-keygen -o backup-key.txt`, keep that file away from the nodes, and run `grapevine config set --backup-recipients PUBLIC-KEY --secret-file FILE`",
 	}, {
 		without("signups-per-minute"),
 		"there is no sign-up limit: one client can create any number of accounts",
-		"set --signups-per-minute 10",
+		"run `grapevine config set --signups-per-minute 10 --secret-file FILE`, and restart one node at a time",
 	}, {
 		publicNode.exposesOperations,
 		"/metrics and the cluster's status are open to everyone",
-		"set --admin 127.0.0.1:7403, and have your monitoring scrape that address",
+		"set --admin 127.0.0.1:7403, and have your monitoring scrape that address" + onEachNode,
 	}, {
 		func(n publicNode) bool { return n.behindProxy() && !n.has("trusted-proxies") },
 		"the TLS proxy is not trusted: all its clients share one rate limit, so one of them can lock out the others",
-		"set --trusted-proxies to the proxy's address or, without a proxy, set --acme",
+		"set --trusted-proxies to the proxy's address or, without a proxy, set --acme" + onEachNode,
 	}}
 }
 
@@ -91,9 +92,9 @@ func (x examination) unfitForPublic() (found []client.Finding) {
 		switch {
 		case len(at) == 0:
 		case len(at) == len(x.overview.Nodes):
-			found = append(found, client.Finding{What: risk.what, Do: risk.do + "; change every node, and restart one at a time"})
+			found = append(found, client.Finding{What: risk.what, Do: risk.do})
 		default:
-			found = append(found, client.Finding{What: "on " + strings.Join(at, ", ") + ", " + risk.what, Do: risk.do + "; restart one node at a time"})
+			found = append(found, client.Finding{What: "on " + strings.Join(at, ", ") + ", " + risk.what, Do: risk.do})
 		}
 	}
 	return append(found, differentPublicURLs(nodes)...)

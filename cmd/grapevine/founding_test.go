@@ -75,3 +75,20 @@ func TestAnEmptyNodeWithTheSecretJoinsTheClusterThatItMeetsLater(t *testing.T) {
 		t.Errorf("the files of its own cluster are in %q", kept)
 	}
 }
+
+func TestANodeWithAccountsInAClusterOfItsOwnJoinsAsAdvised(t *testing.T) {
+	s := newManualHost(t)
+	signUp := func(n started) {
+		s.run(`curl -fsS ` + n.URL + `/v1/users -H 'Content-Type: application/json' -d '{"username":"ada","password":"correct horse"}'`)
+	}
+	earlier := s.start("--data earlier")
+	signUp(earlier)
+	later := s.start("--data later --secret-file earlier/secret")
+	signUp(later)
+	s.kill(earlier)
+	earlier = s.start("--data earlier --join " + later.Gossip)
+	s.until("grapevine status --data later | grep 'an empty --data and --join " + earlier.Gossip + "'")
+	s.kill(later)
+	s.start("--data empty --secret-file earlier/secret --join " + earlier.Gossip)
+	s.until("grapevine status --data empty")
+}

@@ -1,93 +1,87 @@
 package main
 
 import (
+	"fmt"
+	"io"
 	"net"
-	"net/http"
-	"os"
-	"path/filepath"
+	"net/url"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
+	"grapevine/testnet/acmetest"
 	"grapevine/testnet/testenv"
 )
 
-// TestTheManualLeadsFromEmptyMachinesToAPublicCommunity runs the blocks of docs/going-public.md. Each
-// machine is a directory. The test stands in for apt, systemd, the authority and the bucket.
+// TestTheManualLeadsFromEmptyMachinesToAPublicCommunity runs the blocks of docs/going-public.md on three hosts
+// in network namespaces. It fills in the placeholders, and stands in for apt, systemd and the authority.
 func TestTheManualLeadsFromEmptyMachinesToAPublicCommunity(t *testing.T) {
-	testenv.Program(t, "openssl")
-	s := newACMESite(t, 90*24*time.Hour)
+	if !isolated(t, "weed", "aws", "curl") {
+		return
+	}
 	blocks := shellBlocksOf(t, "docs/going-public.md")
-	if len(blocks) != 4 {
+	if len(blocks) != 3 {
 		t.Fatalf("the page has %d blocks", len(blocks))
 	}
-	prepare, install, invite, appoint := blocks[0], blocks[1], blocks[2], blocks[3]
-	smtp, err := net.Listen("tcp", "127.0.0.1:0") // nothing is sent
-	s.check(err)
-	defer smtp.Close()
-	bucket := t.TempDir()
-	run := func(machine, script string) string {
-		t.Helper()
-		script = strings.NewReplacer("/var/lib/grapevine", machine+"/data", "/etc/grapevine", machine+"/etc", "social.example.org", publicHost,
-			"mail.example.org:587", smtp.Addr().String(), "s3://BUCKET/grapevine", bucket,
-			"AGE-PUBLIC-KEY", "age17rscaf60kr2t20j48fs6glq6xmtn5xff6uwunf44xan88p2fzfdq653rea").Replace(script)
-		host := &manualHost{t: t, dir: machine, env: []string{"PATH=" + os.Getenv("PATH"), "XDG_CONFIG_HOME=" + machine}}
-		out, err := host.try("set -eu; apt() { mkdir etc; }; systemctl() { :; }\n" + script)
-		if err != nil {
-			t.Fatalf("%v: %s\n%s", err, out, script)
-		}
-		return string(out)
-	}
-
-	var nodes []started
-	first := t.TempDir()
+	lan, ca := thisHost(t), acmetest.Start(t, 90*24*time.Hour)
+	ca.Route("10.0.0.11:80", "10.0.0.11:443")
+	directory := testenv.Must(url.Parse(ca.Directory))
+	forward(t, "10.0.0.1:443", directory.Host)
+	var hosts []*manualHost
 	for i := range 3 {
-		machine, files, join := first, prepare, ""
-		if i > 0 { // only the first node's port is known in advance
-			machine, files, join = t.TempDir(), prepare+"cp "+first+"/secret secret\n", strconv.Quote(nodes[0].Gossip)
-		}
-		run(machine, regexp.MustCompile(`join: .*`).ReplaceAllString(files, "join: ["+join+"]")+install)
-		nodes = append(nodes, startCommand(t, []string{"env", "SSL_CERT_FILE=" + s.ca.RootFile, s.program},
-			"--config", filepath.Join(machine, "etc", "grapevine.yaml"), "--data", filepath.Join(machine, "data"), "--acme-directory", s.ca.Directory,
-			"--public-https", "127.0.0.1:0", "--public-http", "127.0.0.1:0", "--partition-bits", "2", "--drain-seconds", "0", "--cache-mb", "16"))
+		h := lan.addHost(fmt.Sprint("10.0.0.1", i+1), "8g")
+		h.env = append(h.env, "SSL_CERT_FILE="+ca.RootFile, "GRAPEVINE_ACME_DIRECTORY=https://example.com"+directory.Path)
+		hosts = append(hosts, h)
 	}
-	s.ca.Route(nodes[2].PublicHTTP, nodes[2].PublicHTTPS)
-	s.awaitCertificate(nodes, nil)
+	lan.startS3(hosts...)
 
-	out := run(first, invite)
-	link := regexp.MustCompile(`(?m)^` + publicURL + `/#/join/(\w+)$`).FindStringSubmatch(out)
+	first := hosts[0]
+	first.run("set -e\n" + strings.NewReplacer("BUCKET", "tea", "AGE-PUBLIC-KEY", agePublicKey).Replace(blocks[0]))
+	first.env = append(first.env, "GRAPEVINE_DATA=/var/lib/grapevine") // it is the same shell
+	first.until("grapevine status")
+	for _, h := range hosts[1:] {
+		h.run("set -e\n" + strings.Replace(blocks[1], "TOKEN", first.joinToken(), 1))
+		h.until("grapevine backup list" + packageData + " | grep 'verified  *yes'") // with the keys that the cluster has given it
+		h.run("grapevine config print" + packageData + " | grep '^smtp .* cluster ' && ! grep -r 'PASSWORD\\|gvj1_' /var/lib/grapevine/*.json")
+	}
+	first.until("set -e\n" + blocks[2])
+	out := first.output(blocks[2])
+	link := regexp.MustCompile(`https://social.example.org/#/join/(\w+)`).FindStringSubmatch(out)
 	if link == nil {
 		t.Fatalf("there is no link to the public URL in:\n%s", out)
 	}
-	web := s.ca.Client(nodes[1].PublicHTTPS)
-	api := client.New(publicURL, client.WithHTTPClient(web))
-	var ada client.SignedUp
-	s.await("the invitation works on another node", func() bool {
-		ada, err = api.SignUp(t.Context(), client.SignUp{Username: "ada", Password: "correct horse", Invite: link[1]})
-		return err == nil
-	})
-	s.await("the first node has the account", func() bool {
-		reply, _ := s.get(s.ca.Client(""), nodes[0].URL+"/v1/users/@ada")
-		return reply.StatusCode == http.StatusOK
-	})
-
-	// On a machine that is busy with other tests, doctor may rightly find slow disks or links.
-	out = run(first, "export GRAPEVINE_DATA=/var/lib/grapevine\n"+strings.Replace(appoint, "grapevine doctor", "grapevine doctor || true", 1))
-	for _, check := range []string{"public access", "certificates", "settings", "configuration"} {
-		if !strings.Contains(out, "✓ "+check+"\n") {
-			t.Errorf("the check of %s fails:\n%s", check, out)
-		}
+	api := client.New("https://social.example.org", client.WithHTTPClient(ca.Client("10.0.0.13:443")))
+	ada, err := api.SignUp(t.Context(), client.SignUp{Username: "ada", Password: "correct horse", Invite: link[1]})
+	if err != nil {
+		t.Fatal(err)
 	}
-	s.await("the admin changes a setting over HTTPS", func() bool {
-		settings, err := api.With(client.WithToken(ada.Session.Token)).ChangeSettings(t.Context(), social.SettingsPatch{NewcomerDays: new(1)})
-		return err == nil && settings.SignUp == social.SignUpApproval
-	})
-	s.await("a visitor reads about the community", func() bool {
-		reply, page := s.get(web, publicURL+"/about")
-		return reply.StatusCode == http.StatusOK && strings.Contains(page, "All about tea.") && strings.Contains(page, `href="/@ada"`)
-	})
+	settings, err := api.With(client.WithToken(ada.Session.Token)).ChangeSettings(t.Context(), social.SettingsPatch{NewcomerDays: new(1)})
+	if err != nil || settings.SignUp != social.SignUpApproval {
+		t.Errorf("the admin changes a setting over HTTPS: %+v, %v", settings, err)
+	}
+	hosts[1].run("systemctl restart grapevine") // with its used token
+	hosts[1].until("grapevine status" + packageData)
+}
+
+const agePublicKey = "age17rscaf60kr2t20j48fs6glq6xmtn5xff6uwunf44xan88p2fzfdq653rea"
+
+// forward passes TCP connections on, until the process ends.
+func forward(t *testing.T, from, to string) {
+	l := testenv.Must(net.Listen("tcp", from))
+	t.Cleanup(func() { _ = l.Close() })
+	pipe := func(out, in net.Conn) {
+		_, _ = io.Copy(out, in)
+		_ = out.Close()
+	}
+	go func() {
+		for in, err := l.Accept(); err == nil; in, err = l.Accept() {
+			if out, err := net.Dial("tcp", to); err == nil {
+				go pipe(out, in)
+				go pipe(in, out)
+			}
+		}
+	}()
 }

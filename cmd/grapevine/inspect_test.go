@@ -147,7 +147,7 @@ func TestDoctorFindsDegradedConditions(t *testing.T) {
 		harm        func(*examination)
 		check, want string
 	}{
-		"a disk is nearly full": {func(x *examination) { x.loads[0].value.Disk.FreeBytes = 1 << 30 },
+		"a disk is nearly full": {func(x *examination) { x.loads[0].member.Weight, x.loads[0].value.Disk.FreeBytes = 100, 1<<30 },
 			"disks: space", "node node-a has 1.0 GiB of disk space left"},
 		"a disk is slow": {func(x *examination) {
 			x.earlier[1].value.Disk, x.loads[1].value.Disk = synced(90_000, 0), synced(90_002, 3)

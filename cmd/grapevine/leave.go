@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/ops/health"
 )
@@ -72,7 +73,7 @@ func (v *leaveVerb) Run(c *console) error {
 		defer stop()
 		ctx, cancel := context.WithTimeout(ctx, v.Timeout)
 		defer cancel()
-		w := leaveWatcher{c: c, node: d.Node, clients: clientsOf(api, members), names: health.NamesOf(members), grace: exitGrace}
+		w := leaveWatcher{c: c, node: d.Node, data: v.Data, clients: clientsOf(api, members), names: health.NamesOf(members), grace: exitGrace}
 		if err := w.wait(ctx); err != nil {
 			return err
 		}
@@ -113,6 +114,7 @@ func nameAndID(m client.Member) string {
 type leaveWatcher struct {
 	c       *console
 	node    string
+	data    string           // its directory, if that is known. By default, the API of other nodes cannot be reached from its machine
 	clients []*client.Client // the leaving node's client comes first
 	names   health.Names
 	grace   time.Duration // how long the others may take to learn that it has left
@@ -171,7 +173,7 @@ func (d *leaveWatcher) check(ctx context.Context) (gone bool, err error) {
 	}
 	state := d.askOthers(ctx)
 	switch {
-	case state == "gone":
+	case state == "gone", d.data != "" && node.HasLeft(d.data):
 		return true, nil
 	case time.Since(d.ended) < d.grace:
 		return false, nil

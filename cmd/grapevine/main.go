@@ -18,6 +18,8 @@ import (
 	"github.com/alecthomas/kong"
 
 	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/node/join"
 	"grapevine/services/social"
 )
 
@@ -45,6 +47,7 @@ type grammar struct {
 	Partitions partitionsVerb     `cmd:"" help:"List the partitions and the nodes that store them."`
 	Locate     locateVerb         `cmd:"" help:"Show which nodes store an account, a post or a name."`
 	Explain    explainVerb        `cmd:"" help:"Show what each node has stored for an account, a post or a follow, and why."`
+	JoinToken  joinTokenVerb      `cmd:"" help:"Print the command with which a new machine joins the cluster."`
 	Leave      leaveVerb          `cmd:"" help:"Remove a running node: move its data to the others, then stop it."`
 	Forget     forgetVerb         `cmd:"" help:"Remove a node that will never come back, and restore its copies on the others."`
 	Repair     repairVerb         `cmd:"" help:"Compare a node's data with the other nodes now."`
@@ -76,10 +79,16 @@ type grammar struct {
 	Overdue    overdueVerbs       `cmd:"" help:"Release or drop the work that came due before a restore."`
 	Replica    replicaVerb        `cmd:"" help:"Keep a SQL database in sync with the cluster."`
 	Contexts   contextVerbs       `cmd:"" name:"context" help:"Save clusters under short names, for --context."`
-	Config     configVerbs        `cmd:"" help:"Show the settings of a node."`
+	Config     configVerbs        `cmd:"" help:"Show the settings of a node, or store settings in the cluster."`
 	Version    versionVerb        `cmd:"" help:"Print the version of this program and of its formats."`
 	Completion completionVerb     `cmd:"" help:"Print a completion script for your shell."`
 	Convert    convertVerb        `cmd:"" name:"convert-picture" hidden:"" help:"Convert an image for a node."`
+}
+
+func newGrammar() grammar {
+	g := grammar{Run: nodeVerb{newSettings()}}
+	g.Config.Print.Settings, g.Config.Set.Given = newSettings(), kong.Plugins{config.ClusterFlags()}
+	return g
 }
 
 // console holds what the verbs share: the cluster to query, and the output settings.
@@ -123,7 +132,7 @@ func main() {
 }
 
 // run executes the command and returns its exit code.
-func run(args []string, out, errs io.Writer) (code int) {
+func run(args []string, out, errs io.Writer, options ...client.Option) (code int) {
 	type exit int
 	defer func() { // kong ends --help by calling Exit
 		if p := recover(); p != nil {
@@ -134,8 +143,7 @@ func run(args []string, out, errs io.Writer) (code int) {
 			code = int(e)
 		}
 	}()
-	g := grammar{Run: nodeVerb{newSettings()}}
-	g.Config.Print.Settings = newSettings()
+	g := newGrammar()
 	parser, err := kong.New(&g,
 		kong.Name("grapevine"),
 		kong.Description("A masterless social backend. Every flag can also be set as an environment variable, such as GRAPEVINE_NODE for --node."),
@@ -152,7 +160,7 @@ func run(args []string, out, errs io.Writer) (code int) {
 	if err != nil {
 		return report(errs, usage{err})
 	}
-	c, err := newConsole(g, out, errs)
+	c, err := newConsole(g, out, errs, options...)
 	if err != nil {
 		return report(errs, err)
 	}
@@ -164,7 +172,7 @@ func run(args []string, out, errs io.Writer) (code int) {
 }
 
 // newConsole returns the console for the global flags.
-func newConsole(g grammar, out, errs io.Writer) (*console, error) {
+func newConsole(g grammar, out, errs io.Writer, options ...client.Option) (*console, error) {
 	given := target{Node: g.Node, CA: g.CA}
 	asked, err := resolveTarget(given, g.Context)
 	if err != nil {
@@ -176,7 +184,6 @@ func newConsole(g grammar, out, errs io.Writer) (*console, error) {
 	if u, err := url.ParseRequestURI(asked.Node); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return nil, usage{fmt.Errorf("--node: %q must be a URL such as %s", asked.Node, defaultNode)}
 	}
-	var options []client.Option
 	if asked.Node == defaultNode {
 		options = append(options, client.WithAdmin(defaultAdmin))
 	}
@@ -216,6 +223,10 @@ func report(w io.Writer, err error) int {
 	var u usage
 	if errors.As(err, &u) {
 		fmt.Fprintf(w, "grapevine: %v\nTo do: see `grapevine --help`, or `grapevine COMMAND --help`.\n", u.error)
+		return exitUsage
+	}
+	if refusal, ok := errors.AsType[*join.Refusal](err); ok { // a wrong setting, after which systemd does not restart the node
+		fmt.Fprintf(w, "grapevine: %s\nTo do: %s\n", refusal.Reason, refusal.Do)
 		return exitUsage
 	}
 	if errors.Is(err, errQuiet) {

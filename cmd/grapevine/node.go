@@ -17,6 +17,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/config"
+	"grapevine/node/join"
 	"grapevine/p2p"
 )
 
@@ -40,8 +41,8 @@ type nodeVerb struct {
 // Help implements kong.HelpProvider.
 func (nodeVerb) Help() string {
 	return `The first node creates a cluster and its secret, in the file secret of its data directory. To add a
-node, give it a copy of the secret and the gossip address of any running node. On one machine, each
-node also needs its own ports:
+node, run the command that grapevine join-token prints. Or give it a copy of the secret and the gossip
+address of any running node. On one machine, each node also needs its own ports:
 
   grapevine node --data a
   grapevine node --data b --secret-file a/secret --join HOST:7402 \
@@ -104,6 +105,9 @@ func runNode(ctx context.Context, c *console, cfg config.Config, log *slog.Logge
 	}
 	if errors.Is(err, node.ErrRevoked) {
 		return &hinted{fmt.Errorf("starting the node: %w", err), revokedAdvice}
+	}
+	if errors.Is(err, join.ErrUnavailable) {
+		return &hinted{err, "check that these nodes are running, and that this machine reaches those ports over TCP, then try again. If it reaches a node at another address, add --join HOST:PORT"}
 	}
 	if errors.Is(err, node.ErrClusterTooOld) {
 		return &hinted{fmt.Errorf("starting the node: %w", err), p2p.UpgradeAdvice}

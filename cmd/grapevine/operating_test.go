@@ -46,9 +46,10 @@ func commandsOf(t *testing.T, page string) (commands []string) {
 
 // manualHost is a machine on which a test follows the manual.
 type manualHost struct {
-	t   *testing.T
-	dir string
-	env []string
+	t     *testing.T
+	dir   string
+	env   []string
+	enter []string // the command that runs another on the host, if that is not this machine
 }
 
 // newManualHost returns a host on which a command that cannot find its node fails the test instead
@@ -70,18 +71,26 @@ func newManualHost(t *testing.T) *manualHost {
 
 // try runs a command in a shell.
 func (s *manualHost) try(command string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(s.t.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.t.Context()), waitTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "sh", "-c", command)
+	args := append(slices.Clone(s.enter), "sh", "-c", command)
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = s.dir, s.env, time.Second
 	return cmd.CombinedOutput()
 }
 
 func (s *manualHost) run(command string) {
 	s.t.Helper()
-	if out, err := s.try(command); err != nil {
+	s.output(command)
+}
+
+func (s *manualHost) output(command string) string {
+	s.t.Helper()
+	out, err := s.try(command)
+	if err != nil {
 		s.t.Fatalf("%s: %v\n%s", command, err, out)
 	}
+	return string(out)
 }
 
 // until repeats a command until it succeeds.
@@ -104,7 +113,7 @@ var ports = regexp.MustCompile(`--(http|p2p|gossip) \S+`)
 // start starts a small node with these flags, on free ports.
 func (s *manualHost) start(flags string) started {
 	s.t.Helper()
-	inSite := []string{"sh", "-c", `cd "$0" && exec grapevine "$@"`, s.dir}
+	inSite := slices.Concat([]string{"env"}, s.env, []string{"sh", "-c", `cd "$0" && exec grapevine "$@"`, s.dir})
 	return startCommand(s.t, inSite, strings.Fields("--partition-bits 2 --drain-seconds 0 "+ports.ReplaceAllString(flags, ""))...)
 }
 

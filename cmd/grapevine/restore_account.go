@@ -28,11 +28,14 @@ func (v *restoreVerb) restoreAccount(c *console, api *client.Client, file io.Rea
 		return v.accountFailed(c, err)
 	case c.json:
 		return c.encode(done)
-	case done.Rows+done.Requested == 0:
+	case done.Rows+done.Requested+done.Blocks == 0:
 		fmt.Fprintf(c.out, "Nothing of @%s (%s) that %s can bring back is missing.\n", done.Username, done.Account, v.File)
-	default:
+	case done.Rows+done.Requested > 0:
 		fmt.Fprintf(c.out, "Restored @%s (%s) from %s: %s, %s and %s, among %s.\n", done.Username, done.Account, v.File,
 			count(done.Posts, "post"), count(done.Following, "follow"), count(done.Followers, "follower"), count(done.Rows, "row"))
+	}
+	if done.Blocks > 0 {
+		fmt.Fprintf(c.out, "Restored %s of the files of @%s, which no node had.\n", count(done.Blocks, "block"), done.Username)
 	}
 	if done.Requested > 0 {
 		fmt.Fprintf(c.out, "It has asked again to follow %s, locked or on other servers.\n", count(done.Requested, "account"))

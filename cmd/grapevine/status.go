@@ -47,6 +47,7 @@ func (v *statusVerb) once(c *console) error {
 	}
 	r := statusOf(o)
 	for i := range r.Problems {
+		c.nameLostFiles(&r.Problems[i])
 		r.Problems[i].Do = c.adaptAdvice(r.Problems[i].Do, v.operator)
 	}
 	for i := range r.Notes {

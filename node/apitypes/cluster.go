@@ -168,3 +168,10 @@ func OnLoopback(base string) bool {
 // Address returns the Member.HTTP for a base URL: HOST:PORT for http, and the whole URL
 // for https.
 func Address(url string) string { return strings.TrimPrefix(url, "http://") }
+
+// Further values of only, which restore no rows.
+const (
+	RestoreCheck    = "check"    // only counts what is Unreadable
+	RestoreFiles    = "files"    // stores file content in a cluster that is in use; Restored is 1 if it was lost
+	RestoreFinished = "finished" // ends a restore, and ignores the body
+)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -19,11 +20,11 @@ const streamIdleTimeout = 30 * time.Second
 // owner or has not caught up. Backup needs the operator token. The caller closes the
 // stream.
 func (c *Client) Backup(ctx context.Context, partitions []int, asIs bool) (io.ReadCloser, error) {
-	return c.partitions(ctx, partitions, asIs, false)
+	return c.partitions(ctx, partitions, asIs, false, "")
 }
 
 // partitions implements Backup. With files, the stream includes file contents.
-func (c *Client) partitions(ctx context.Context, partitions []int, asIs, files bool) (io.ReadCloser, error) {
+func (c *Client) partitions(ctx context.Context, partitions []int, asIs, files bool, from string) (io.ReadCloser, error) {
 	ids := make([]string, len(partitions))
 	for i, p := range partitions {
 		ids[i] = strconv.Itoa(p)
@@ -31,6 +32,9 @@ func (c *Client) partitions(ctx context.Context, partitions []int, asIs, files b
 	path := "/v1/cluster/backup?partitions=" + strings.Join(ids, ",")
 	if asIs {
 		path += "&as_is=true"
+	}
+	if from != "" {
+		path += "&from=" + url.QueryEscape(from)
 	}
 	if files {
 		path += "&files=true"

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"grapevine/node/apitypes"
 	"grapevine/store"
 	"grapevine/store/archive"
 )
@@ -65,6 +66,8 @@ func (c *Client) planBackup(ctx context.Context, thisNode, files bool) (header a
 		return header, nil, nil, err
 	}
 	header = archive.Header{Cluster: ring.Cluster, Copies: ring.Copies, Taken: time.Now(), Files: files}
+	secret, _ := c.Secret(ctx) // the partitions need the same token, and report a wrong one
+	header.Secret = secret.ID
 	for 1<<header.PartitionBits < ring.Partitions {
 		header.PartitionBits++
 	}
@@ -72,7 +75,9 @@ func (c *Client) planBackup(ctx context.Context, thisNode, files bool) (header a
 		if thisNode && !m.Self || !m.Self && (!m.Alive || m.HTTP == "") {
 			continue
 		}
-		sources = append(sources, c.source(m, partitions, thisNode, files))
+		// By default, each node's API is at the same loopback address.
+		isRelayed := !m.Self && slices.ContainsFunc(members, func(own Member) bool { return own.Self && own.HTTP == m.HTTP })
+		sources = append(sources, c.source(m, partitions, thisNode, files, isRelayed))
 		if thisNode {
 			header.Node = m.ID
 		}
@@ -86,9 +91,11 @@ func (c *Client) planBackup(ctx context.Context, thisNode, files bool) (header a
 }
 
 // source returns a member as a source of partitions.
-func (c *Client) source(m Member, partitions []Partition, asIs, files bool) archive.Source {
-	node := c
-	if !m.Self {
+func (c *Client) source(m Member, partitions []Partition, asIs, files, isRelayed bool) archive.Source {
+	node, from := c, ""
+	if isRelayed {
+		from = m.ID
+	} else if !m.Self {
 		node = c.At(URL(m.HTTP))
 	}
 	stored := map[store.Partition]bool{}
@@ -100,7 +107,7 @@ func (c *Client) source(m Member, partitions []Partition, asIs, files bool) arch
 		Name: node.base,
 		Has:  func(p store.Partition) bool { return stored[p] },
 		Open: func(ctx context.Context, p store.Partition) (io.ReadCloser, error) {
-			return node.partitions(ctx, []int{int(p)}, asIs, files)
+			return node.partitions(ctx, []int{int(p)}, asIs, files, from)
 		},
 	}
 }
@@ -142,6 +149,7 @@ func (c *Client) RestoreAndCount(ctx context.Context, file io.ReadSeeker, resume
 		}
 		resume = true
 	}
+	_, _ = c.restore(ctx, []byte{0}, true, apitypes.RestoreFinished) // without it, scheduled backups only begin later
 	return summary, nil
 }
 

@@ -157,7 +157,7 @@ func TestRestoreRetriesTemporaryErrors(t *testing.T) {
 		retry  string
 		calls  int
 		fails  bool
-	}{{http.StatusServiceUnavailable, "1", 5, false}, {http.StatusConflict, "", 1, true}} {
+	}{{http.StatusServiceUnavailable, "1", 6, false}, {http.StatusConflict, "", 1, true}} {
 		var mu sync.Mutex
 		calls, resumed := 0, 0
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -177,7 +177,7 @@ func TestRestoreRetriesTemporaryErrors(t *testing.T) {
 		_, err := New(s.URL).RestoreAll(t.Context(), f, false, nil)
 		s.Close()
 		mu.Lock()
-		if (err != nil) != test.fails || calls != test.calls || !test.fails && resumed != 3 {
+		if (err != nil) != test.fails || calls != test.calls || !test.fails && resumed != 4 {
 			t.Errorf("status %d: %d calls, %d to resume, %v", test.status, calls, resumed, err)
 		}
 		mu.Unlock()

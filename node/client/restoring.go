@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 	"grapevine/services/transfer/restore/plan"
 	"grapevine/store"
@@ -108,11 +109,11 @@ func (c *Client) RestoreAccount(ctx context.Context, file io.ReadSeeker, r Accou
 		})
 	}
 	// The contents come first, so that the account is not seen without its posts for long.
-	lacking, err := c.restoreContents(ctx, file, account.Blocks())
-	if err != nil {
+	lacking := account.Blocks()
+	if sum.Blocks, err = c.restoreContents(ctx, file, lacking); err != nil {
 		return sum, err
 	}
-	if lacking > 0 {
+	if len(lacking) > 0 {
 		sum.Notes = append(sum.Notes, "the backup lacks the contents of some of its files, which are unreadable unless the cluster still has them")
 	}
 	begin := account.Step(social.RestoreBegin)
@@ -154,8 +155,8 @@ func findAccount(file io.ReadSeeker, ref string) (_ *plan.Account, taken time.Ti
 	return account, summary.Header.Taken, err
 }
 
-// restoreContents sends the wanted blocks of files, and returns how many of them the archive lacks.
-func (c *Client) restoreContents(ctx context.Context, file io.ReadSeeker, wanted map[string]bool) (lacking int, _ error) {
+// restoreContents sends the wanted blocks of files, and removes them from wanted. It returns how many of them were lost.
+func (c *Client) restoreContents(ctx context.Context, file io.ReadSeeker, wanted map[string]bool) (healed int, _ error) {
 	if len(wanted) == 0 {
 		return 0, nil
 	}
@@ -167,11 +168,12 @@ func (c *Client) restoreContents(ctx context.Context, file io.ReadSeeker, wanted
 		}
 		delete(wanted, name)
 		return patiently(ctx, func() error {
-			_, err := c.Restore(ctx, block.Frame, true)
+			done, err := c.restore(ctx, block.Frame, true, apitypes.RestoreFiles)
+			healed += done.Restored
 			return err
 		})
 	})
-	return len(wanted), err
+	return healed, err
 }
 
 // eachBlock visits the blocks of an archive, from its start.

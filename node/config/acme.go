@@ -43,7 +43,7 @@ func (v *verifier) acme() {
 	c := v.config
 	if !c.ACME {
 		for _, name := range []string{"acme-directory", "acme-email", "public-https", "public-http"} {
-			v.wrong(c.origins[name].place == fromFlag, name, "has no effect without --acme: add --acme, or remove this flag")
+			v.wrong(c.isPointless(name), name, "has no effect without --acme: add --acme, or remove this flag")
 		}
 		return
 	}

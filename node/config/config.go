@@ -17,7 +17,7 @@ import (
 // Config holds the settings of a node. Its tags define one table (settings.go), which is used to
 // read the command line, the environment (GRAPEVINE_DATA for --data) and the --config file.
 type Config struct {
-	Data   string `name:"data" placeholder:"DIR" help:"Directory for the node's data. It is created if missing."`
+	Data   string `name:"data" placeholder:"DIR" help:"Directory for the node's data. It is created if missing. With --join-token it defaults to grapevine-data."`
 	Name   string `name:"name" placeholder:"NAME" help:"Name of this node. Defaults to the host name."`
 	HTTP   string `name:"http" default:"127.0.0.1:7400" placeholder:"HOST:PORT" help:"Address of the HTTP API. It is not encrypted unless --tls-cert is set: without that, keep it on loopback or behind a TLS proxy."`
 	Admin  string `name:"admin" placeholder:"HOST:PORT" help:"Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then served only there: /v1/cluster, /metrics, /debug and the web app's cluster page. Set it if --http is publicly reachable. By default --http serves everything."`
@@ -26,13 +26,14 @@ type Config struct {
 
 	S3 string `name:"s3" placeholder:"HOST:PORT" help:"Address of the S3-compatible object store. Clients use it as their endpoint, with path-style addressing and an account's access key. It uses the certificate from --acme or --tls-cert. Off by default."`
 
-	Advertise  string   `name:"advertise" placeholder:"HOST" help:"Host name or address at which other nodes reach this one. Defaults to the listen address or, if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one, or else an IPv6 address."`
+	Advertise  string   `name:"advertise" placeholder:"HOST" help:"Host name or address at which other nodes reach this one. Defaults to the listen address or, if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one, or else an IPv6 address. Behind a NAT, it becomes the address that the other nodes see."`
 	Join       []string `name:"join" placeholder:"HOST:PORT,…" help:"Gossip addresses of existing nodes to join. Nodes that start together with the same list form a new cluster. Without it, a new node starts a new cluster."`
+	JoinToken  string   `name:"join-token" placeholder:"TOKEN" help:"Join a cluster with a token from grapevine join-token, instead of --join and a copy of the secret. It is used once, and may stay in the settings afterwards."`
 	SecretFile string   `name:"secret-file" placeholder:"FILE" help:"File with the cluster secret, 64 hex digits. Defaults to DIR/secret, which the first node of a cluster creates."`
 
 	Zone   string `name:"zone" placeholder:"NAME" help:"Failure domain of this node, such as a rack or a site. Copies are spread across zones. Restart the node to change it."`
 	Weight uint32 `name:"weight" default:"100" placeholder:"N" help:"The node's share of the data: 100 is the default, and 0 stores none. With auto it follows the size of the disk, 1 for each GiB; use that on all nodes or none. Restart the node to change it."`
-	Edge   bool   `name:"edge" help:"Run as an edge node, which serves all requests but stores only caches. It can be stopped at any time. Requires --join."`
+	Edge   bool   `name:"edge" help:"Run as an edge node, which serves all requests but stores only caches. It can be stopped at any time. Requires --join or --join-token."`
 	Copies int    `name:"copies" default:"3" placeholder:"N" help:"Number of nodes that store each piece of data. The first node sets it for the whole cluster, and it cannot be changed."`
 
 	PartitionBits int `name:"partition-bits" default:"8" placeholder:"B" help:"The data is split into 2^B partitions. The first node sets this for the whole cluster, and it cannot be changed."`
@@ -61,11 +62,11 @@ type Config struct {
 	MailTemplates    string `name:"mail-templates" placeholder:"DIR" help:"Directory with custom email templates: confirm.txt, reset.txt, moderated.txt or security.txt. Each is a Go template whose first line is the subject."`
 	PublicURL        string `name:"public-url" placeholder:"URL" help:"Public URL of the cluster, such as https://social.example.org, used for links in email and in the Mastodon API. Without it, emails contain only codes."`
 
-	BackupTo           string        `name:"backup-to" placeholder:"DIR" help:"Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. Use the same value on all nodes; one of them takes each backup. Bucket credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add ?endpoint=URL. Off by default."`
+	BackupTo           string        `name:"backup-to" placeholder:"DIR" help:"Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. One of the nodes takes each backup. Bucket credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add ?endpoint=URL. Off by default."`
 	BackupEvery        time.Duration `name:"backup-every" default:"24h" placeholder:"TIME" help:"Time between backups, such as 24h or 30m. The first is taken immediately."`
 	BackupKeep         int           `name:"backup-keep" default:"7" placeholder:"N" help:"Number of backups to keep; 0 keeps all. Older ones are deleted after each new one, with the blocks that only they used. Other files are left alone."`
 	BackupWithoutFiles bool          `name:"backup-without-files" help:"Exclude the contents of media and other files from scheduled backups."`
-	BackupRecipients   []string      `name:"backup-recipients" placeholder:"KEY,…" help:"Encrypt scheduled backups to these age public keys (age1…). Restoring needs one of the private keys; the nodes do not. Use the same keys on all nodes."`
+	BackupRecipients   []string      `name:"backup-recipients" placeholder:"KEY,…" help:"Encrypt scheduled backups to these age public keys (age1…). Restoring needs one of the private keys; the nodes do not."`
 
 	ACME          bool   `name:"acme" help:"Serve HTTPS at --public-url, on ports 443 and 80, with a certificate that the cluster gets and renews by itself. Set it on all nodes. Using it accepts the terms of service of the certificate authority."`
 	ACMEDirectory string `name:"acme-directory" default:"https://acme-v02.api.letsencrypt.org/directory" placeholder:"URL" help:"ACME directory of the certificate authority for --acme; the default is Let's Encrypt. For a private authority, name its root certificate in the environment variable SSL_CERT_FILE."`
@@ -95,7 +96,8 @@ type Config struct {
 	// FFmpeg is the path of ffmpeg. Without it, videos get no preview.
 	FFmpeg string
 
-	origins map[string]origin // where Load found each value, by name
+	origins   map[string]origin // where Load found each value, by name
+	hasStored bool              // the cluster has, or had, settings
 }
 
 // Ready holds the addresses at which a node serves: each HOST:PORT with the actual port, and the
@@ -112,6 +114,9 @@ type Ready struct {
 
 	PublicHTTPS string `json:"public_https,omitempty"`
 	PublicHTTP  string `json:"public_http,omitempty"`
+
+	// FirstAdmin is the link with which the first admin signs up. It is set while the community has no accounts.
+	FirstAdmin string `json:"first_admin,omitempty"`
 }
 
 // Limits of the settings.

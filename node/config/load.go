@@ -12,9 +12,11 @@ import (
 // Flags returns the flags for all settings: a pointer to a struct with kong tags, to be embedded in
 // a command. Their values are kept as text, so that Load can report all errors together. Kong reads
 // none of them from the environment.
-func Flags() any {
+func Flags() any { return flagsOf(table(), true) }
+
+func flagsOf(settings []field, namesVariables bool) any {
 	var fields []reflect.StructField
-	for _, f := range table() {
+	for _, f := range settings {
 		kind, help := reflect.TypeFor[*string](), f.help
 		switch f.kind.Kind() {
 		case reflect.Slice:
@@ -25,7 +27,9 @@ func Flags() any {
 		if f.initial != "" {
 			help += " (" + f.initial + ")"
 		}
-		help += " ($" + f.env() + ")"
+		if namesVariables {
+			help += " ($" + f.env() + ")"
+		}
 		fields = append(fields, reflect.StructField{
 			Name: "F" + fmt.Sprint(f.index), Type: kind,
 			Tag: reflect.StructTag(fmt.Sprintf(`name:%q env:"-" placeholder:%q help:%q`, f.name, f.placeholder, help)),
@@ -40,7 +44,7 @@ func (f field) given(flags reflect.Value) ([]string, bool) {
 		return nil, false
 	}
 	at := flags.FieldByName("F" + fmt.Sprint(f.index))
-	if at.IsNil() {
+	if !at.IsValid() || at.IsNil() {
 		return nil, false
 	}
 	if list, ok := at.Interface().([]string); ok {
@@ -51,7 +55,7 @@ func (f field) given(flags reflect.Value) ([]string, bool) {
 
 // Load builds a Config from flags, the environment and a file. The argument flags is the result of
 // Flags after kong has parsed the command line, or nil; env works like os.LookupEnv; file may be
-// "". The order of precedence is flags, environment, file, defaults.
+// "". The order of precedence is flags, environment, file, the cluster's settings in the data directory, defaults.
 //
 // The error joins all errors with errors.Join, including those that Verify finds. Each names the
 // setting, where it was given, and what is expected.
@@ -75,7 +79,12 @@ func Load(flags any, env func(string) (string, bool), file string) (Config, erro
 			}
 		}
 	}
-	return c, errors.Join(append(all, c.Verify())...)
+	if c.Data == "" && c.JoinToken != "" {
+		c.Data = "grapevine-data"
+	}
+	stored, _ := c.ReadStored() // a starting node reports the error
+	c, err := c.Inherit(stored)
+	return c, errors.Join(append(all, err, c.Verify())...)
 }
 
 // find returns the values of a setting from the source with the highest precedence, and

@@ -204,7 +204,7 @@ func TestTheAnnotatedFileNamesEverySettingWithItsDefault(t *testing.T) {
 	var lines []string
 	for line := range strings.Lines(config.Annotated()) {
 		if name, value, ok := strings.Cut(strings.TrimPrefix(line, "#"), ": "); ok && !strings.Contains(name, " ") && name != "backup-to" && name != "backup-recipients" && !strings.HasPrefix(name, "mail-") {
-			if !strings.ContainsAny(value, "…") && value != "\"FILE\"\n" && value != "\"NAME\"\n" && value != "\"URL\"\n" && !strings.Contains(value, "HOST") && !strings.Contains(value, "CIDR") {
+			if !strings.ContainsAny(value, "…") && value != "\"FILE\"\n" && value != "\"NAME\"\n" && value != "\"URL\"\n" && !strings.Contains(value, "HOST") && !strings.Contains(value, "CIDR") && name != "join-token" {
 				lines = append(lines, name+": "+value)
 			}
 		}

@@ -104,6 +104,9 @@ func MakeSecret(path string) (s Secret, _ error) {
 	return s, writeSecret(path, s, nil)
 }
 
+// SaveSecret writes a secret that the node has received to SecretPath.
+func (c Config) SaveSecret(s Secret) error { return writeSecret(c.SecretPath(), s, nil) }
+
 // PendingSecretPath is where a new secret waits until it has replaced the one at path.
 func PendingSecretPath(path string) string { return path + ".new" }
 

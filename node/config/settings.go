@@ -20,15 +20,21 @@ type Setting struct {
 }
 
 // Settings returns all settings in the order of Config's fields, each with the source of its value.
-// Secrets are not settings but files that settings name; a password that was put into a URL by
-// mistake is masked.
+// A token is masked, and so is a password that was put into a URL by mistake.
 func (c Config) Settings() []Setting {
 	var out []Setting
 	for _, f := range table() {
-		out = append(out, Setting{f.name, masked(f.text(c)), c.origins[f.name].String(), f.help})
+		value := masked(f.text(c))
+		if f.placeholder == "TOKEN" && value != "" {
+			value = Hidden
+		}
+		out = append(out, Setting{f.name, value, c.origins[f.name].String(), f.help})
 	}
 	return out
 }
+
+// Hidden is shown in place of a token or a password.
+const Hidden = "********"
 
 // urlPassword matches a URL from the end of its scheme to the end of its password.
 var urlPassword = regexp.MustCompile(`(://[^:/]*:).*@`)
@@ -89,6 +95,8 @@ func (c Config) where(name string) string {
 	switch o := c.origins[name]; {
 	case o.place == "" || o.place == fromFlag:
 		return "--" + name
+	case o.place == FromCluster:
+		return "the cluster's " + name
 	case strings.HasPrefix(o.place, envPrefix):
 		return o.place
 	default:

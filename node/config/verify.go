@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -27,6 +28,11 @@ func (c Config) Verify() error {
 	return errors.Join(v.all...)
 }
 
+// SettingError says what is wrong with a setting.
+type SettingError struct{ Name, Where, Reason string }
+
+func (e *SettingError) Error() string { return e.Where + ": " + e.Reason }
+
 // verifier collects the errors in a Config.
 type verifier struct {
 	config Config
@@ -35,7 +41,7 @@ type verifier struct {
 
 func (v *verifier) wrong(bad bool, name, format string, args ...any) {
 	if bad {
-		v.all = append(v.all, fmt.Errorf("%s: %s", v.config.where(name), fmt.Sprintf(format, args...)))
+		v.all = append(v.all, &SettingError{name, v.config.where(name), fmt.Sprintf(format, args...)})
 	}
 }
 
@@ -66,7 +72,7 @@ func (v *verifier) ring() {
 	if c.Weight != AutoWeight {
 		v.check("weight", VerifyWeight(c.Weight))
 	}
-	v.wrong(c.Edge && len(c.Join) == 0, "edge", "needs --join: specify nodes of the cluster that this one should serve")
+	v.wrong(c.Edge && len(c.Join) == 0 && c.JoinToken == "", "edge", "needs --join: specify nodes of the cluster that this one should serve")
 	v.wrong(c.Copies < 1 || c.Copies > MaxCopies, "copies", "%d must be 1 to %d; 3 survives the loss of two disks", c.Copies, MaxCopies)
 	v.wrong(c.PartitionBits < 1 || c.PartitionBits > MaxPartitionBits, "partition-bits", "%d must be 1 to %d; 8 makes 256 partitions", c.PartitionBits, MaxPartitionBits)
 }
@@ -115,18 +121,20 @@ func (v *verifier) mail() {
 	}
 	_, shown := u.User.Password()
 	v.wrong(shown, "smtp", "must not contain the password, which other users could see; put it in a file and use --smtp-password-file")
-	v.wrong(!shown && (u.User == nil) != (c.SMTPPasswordFile == ""), "smtp-password-file", "must be used together with a user in --smtp; set both, or neither")
+	v.wrong(!shown && !c.IsInherited("smtp") && (u.User == nil) != (c.SMTPPasswordFile == ""), "smtp-password-file", "must be used together with a user in --smtp; set both, or neither")
 }
 
 func (v *verifier) backups() {
 	c := v.config
 	if c.BackupTo == "" {
 		for _, name := range []string{"backup-every", "backup-keep", "backup-without-files", "backup-recipients"} {
-			v.wrong(c.origins[name].place == fromFlag, name, "has no effect without --backup-to: specify a directory or s3://BUCKET/PREFIX")
+			v.wrong(c.isPointless(name), name, "has no effect without --backup-to: specify a directory or s3://BUCKET/PREFIX")
 		}
-		return
+		if !c.hasStored { // otherwise the rest may be for another node's --backup-to
+			return
+		}
 	}
-	_, err := archive.ParseLocation(c.BackupTo)
+	_, err := archive.ParseLocation(cmp.Or(c.BackupTo, "."))
 	v.check("backup-to", err)
 	_, err = archive.ParseRecipients(c.BackupRecipients)
 	v.check("backup-recipients", err)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,8 +27,10 @@ type Backups interface {
 	// this node's copy even if the node is not an owner or has not caught up. With files it
 	// adds the content of files.
 	Backup(ctx context.Context, w io.Writer, p store.Partition, asIs, files bool) error
+	// Relay is like Backup for the copy of another node.
+	Relay(ctx context.Context, w io.Writer, from string, p store.Partition, files bool) error
 	// Restore writes a block of an archive into the cluster. Without resume it fails if
-	// the cluster has users. Only, if not empty, is apitypes.RestoreResults or RestoreCauses.
+	// the cluster has users. Only, if not empty, is one of restoreParts.
 	Restore(ctx context.Context, block []byte, resume bool, only string) (apitypes.Restored, error)
 }
 
@@ -37,6 +40,8 @@ const (
 	// restoreTime is the timeout of a request that restores a block.
 	restoreTime = 20 * time.Second
 )
+
+var restoreParts = []any{apitypes.RestoreResults, apitypes.RestoreCauses, apitypes.RestoreCheck, apitypes.RestoreFiles, apitypes.RestoreFinished}
 
 // backupRoutes registers streams. They bypass huma because they are exempt from the usual
 // limits on time and size.
@@ -53,6 +58,7 @@ func (a *api) backupRoutes() {
 		Parameters: []*huma.Param{
 			parameter("partitions", "Comma-separated partition IDs.", true, text),
 			parameter("as_is", "Return local data even if this node no longer owns it or has not caught up.", false, flag),
+			parameter("from", "The ID of another node, from which this one is to fetch the partitions.", false, text),
 			parameter("files", "Include file contents.", false, flag),
 		},
 		Responses: map[string]*huma.Response{"200": {
@@ -68,8 +74,9 @@ func (a *api) backupRoutes() {
 		Parameters: []*huma.Param{
 			parameter("resume", "Continue even if the cluster already has users.", false, flag),
 			parameter("only", "results: only derived rows, such as notifications. causes: all other rows. Restore the results of all blocks first, or users get "+
-				"duplicate notifications. Defaults to everything.", false,
-				&huma.Schema{Type: huma.TypeString, Enum: []any{apitypes.RestoreResults, apitypes.RestoreCauses}}),
+				"duplicate notifications. Defaults to everything. check: write nothing, and count what is unreadable. files: only file content, into a cluster in use. "+
+				"finished: the last request, whose body is ignored; scheduled backups wait up to an hour for it.", false,
+				&huma.Schema{Type: huma.TypeString, Enum: restoreParts}),
 		},
 		RequestBody: &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{archive.MediaType: {}}},
 		Responses: map[string]*huma.Response{"200": {
@@ -130,7 +137,12 @@ func (a *api) backup(x *exchange) error {
 	w := x.Pace()
 	x.Header().Set("Content-Type", archive.MediaType)
 	for _, p := range partitions {
-		if err := a.Backups.Backup(ctx, w, p, asIs, files); err != nil {
+		if from := query.Get("from"); from != "" {
+			err = a.Backups.Relay(ctx, w, from, p, files)
+		} else {
+			err = a.Backups.Backup(ctx, w, p, asIs, files)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -168,8 +180,8 @@ func (a *api) restore(x *exchange) error {
 		return err
 	}
 	only := query.Get("only")
-	if only != "" && only != apitypes.RestoreResults && only != apitypes.RestoreCauses {
-		return gateway.NewError(gateway.Invalid, "only", "must be results or causes")
+	if only != "" && !slices.Contains(restoreParts, any(only)) {
+		return gateway.NewError(gateway.Invalid, "only", "must be results, causes, check, files or finished")
 	}
 	block, err := x.readBlock()
 	if err != nil {
@@ -181,8 +193,10 @@ func (a *api) restore(x *exchange) error {
 	if err != nil {
 		return err
 	}
-	if err := a.Cluster.ConfirmCluster(ctx); err != nil { // a restored copy may meet the original
-		return err
+	if only != apitypes.RestoreCheck {
+		if err := a.Cluster.ConfirmCluster(ctx); err != nil { // a restored copy may meet the original
+			return err
+		}
 	}
 	x.Header().Set("Content-Type", "application/json")
 	return encodeJSON(x, restored)

@@ -454,6 +454,26 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			s, err := c.With(client.WithToken(opToken)).Secret(ctx)
 			return got(err, s.ID == "0123abcd")
 		},
+		"Backups": func() error {
+			_, err := c.With(client.WithToken(opToken)).Backups(ctx)
+			return err
+		},
+		"LostFiles": func() error {
+			_, err := c.With(client.WithToken(opToken)).LostFiles(ctx)
+			return err
+		},
+		"ClusterSettings": func() error {
+			_, err := c.With(client.WithToken(opToken)).ClusterSettings(ctx)
+			return err
+		},
+		"ChangeClusterSettings": func() error {
+			_, err := c.With(client.WithToken(opToken)).ChangeClusterSettings(ctx, client.ClusterSettingsPatch{Values: map[string]string{}})
+			return err
+		},
+		"CreateJoinToken": func() error {
+			_, err := c.With(client.WithToken(opToken)).CreateJoinToken(ctx, client.NewJoinToken{})
+			return err
+		},
 		"FinalizeUpgrade": func() error {
 			_, err := c.With(client.WithToken(opToken)).FinalizeUpgrade(ctx)
 			return err

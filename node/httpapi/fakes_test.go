@@ -426,6 +426,7 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 		Users: fakeUsers{w}, Graph: fakeGraph{w}, Posts: fakePosts{w}, Previews: fakePreviews{w}, Media: fakeMedia{w}, Timelines: fakeTimelines{w}, Live: fakeLive{w}, Changes: fakeChanges{w}, Applications: fakeApplications{w}, Lists: fakeLists{w}, Notifications: fakeNotifications{w}, Webhooks: fakeWebhooks{w}, Jobs: fakeJobs{w}, Background: fakeBackground{w}, AccessKeys: fakeAccessKeys{w}, Takeout: fakeTakeout{w}, Bulk: fakeBulk{w}, Insights: fakeInsights{w}, Search: fakeSearch{w}, Trends: fakeTrends{w},
 		Announcements: fakeAnnouncements{w},
 		Conversations: fakeConversations{w}, Filters: fakeFilters{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
+		ClusterSettings: fakeSetup{}, JoinTokens: fakeSetup{}, BackupList: fakeSetup{}, LostFiles: fakeSetup{},
 		Cluster: fakeCluster{w}, Rotation: fakeCluster{w}, Upgrade: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Secrets: secrets.NewKeyring(secrets.Secret{1}), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	}
 	c.Restoring, c.Takeover, c.AccessList = fakeRestoring{}, fakeTakeover{w}, fakeAccessList{w}
@@ -484,4 +485,30 @@ func problemOf(t testing.TB, rec *httptest.ResponseRecorder) *client.Problem {
 		t.Errorf("problem %+v does not describe status %d", *p, rec.Code)
 	}
 	return p
+}
+
+type fakeSetup struct{}
+
+func (fakeSetup) Get() client.ClusterSettings {
+	return client.ClusterSettings{Values: map[string]string{}}
+}
+
+func (f fakeSetup) Change(context.Context, client.ClusterSettingsPatch) (client.ClusterSettings, error) {
+	return f.Get(), nil
+}
+
+func (fakeSetup) Issue(client.NewJoinToken) (client.JoinToken, error) {
+	return client.JoinToken{Addresses: []string{}}, nil
+}
+
+func (fakeSetup) List(context.Context) (client.BackupList, error) {
+	return client.BackupList{Items: []client.StoredBackup{}}, nil
+}
+
+func (fakeSetup) LostFiles(context.Context) client.LostFiles {
+	return client.LostFiles{Items: []client.LostFile{}}
+}
+
+func (f fakeBackups) Relay(ctx context.Context, w io.Writer, _ string, p store.Partition, files bool) error {
+	return f.Backup(ctx, w, p, false, files)
 }

@@ -79,6 +79,12 @@ type Config struct {
 	Faults   Faults
 	Rotation Rotation
 	Upgrade  Upgrade
+
+	ClusterSettings ClusterSettings
+	JoinTokens      JoinTokens
+	BackupList      BackupList
+	LostFiles       LostFiles
+
 	// Secrets encrypts cursors and event ids.
 	Secrets *secrets.Keyring
 	// Log receives errors; nil means slog.Default(). Tokens, passwords and user content are never
@@ -180,6 +186,8 @@ func (a *api) routes() {
 	a.operateRoutes()
 	a.secretRoutes()
 	a.upgradeRoutes()
+	a.setupRoutes()
+	a.backupListRoutes()
 	a.backupRoutes()
 	a.restoringRoutes()
 	a.probeRoutes()

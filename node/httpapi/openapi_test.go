@@ -191,6 +191,8 @@ var bodies = map[string]any{
 	"apply-blocklist":              social.BlocklistApproval{Token: "0a1b"},
 	"restore-account":              social.AccountRestore{Step: social.RestoreFinish, Account: postID},
 	"release-overdue":              social.OverdueQuery{},
+	"change-cluster-settings":      client.ClusterSettingsPatch{Values: map[string]string{}},
+	"create-join-token":            client.NewJoinToken{},
 	"rotate-secret":                client.NewSecret{Secret: strings.Repeat("ab", 32)},
 	"drop-overdue":                 social.OverdueQuery{},
 	"set-aliases":                  social.Aliases{Aliases: []string{"@ada@example.org"}},

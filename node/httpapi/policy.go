@@ -20,7 +20,7 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	p := gateway.Policy{
 		Exempt:   isProbe(path) || isConsole(path),
 		Stream:   isLive(path),
-		Slow:     checksPassword(r) || isUpload(r) || strings.HasSuffix(path, "/export") || isPreview(path) || asksOtherServers(path) || isContent(path) || path == bulkActionsPath,
+		Slow:     checksPassword(r) || isUpload(r) || strings.HasSuffix(path, "/export") || isPreview(path) || asksOtherServers(path) || isContent(path) || path == bulkActionsPath || path == backupListPath,
 		Compress: !isLive(path) && !isContent(path),
 		LogPath:  loggedPath(r),
 	}

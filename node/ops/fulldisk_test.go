@@ -6,19 +6,31 @@ import (
 	"net/http"
 	"testing"
 
+	"grapevine/node"
 	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 func TestFullDisksRefuseNewDataButNotLogInsOrDeletions(t *testing.T) {
 	for _, layout := range []simcluster.Layout{{Nodes: 1}, simcluster.Sharded} {
 		t.Run(fmt.Sprint(layout.Nodes, " nodes"), func(t *testing.T) {
 			layout.WithCommunity(t, func(s *simcluster.Simulation) {
+				s.Configure = func(cfg *config.Config, _ *node.Deps) { cfg.PublicURL = "https://social.example.org" }
+				for i := range s.Nodes {
+					s.Crash(i)
+					s.Start(i)
+					s.Converge()
+				}
+				s.Succeeds(s.Operator().ChangeSettings(s.T.Context(), social.SettingsPatch{Federation: new(social.FederationOpen)}))
 				eve, ian := s.SignUp(0, "eve"), s.SignUp(0, "ian")
 				short, liked, spam := s.Post(0, eve, "x"), s.Post(0, eve, "#tea for @ian"), s.Post(0, ian, "y")
 				s.Succeeds(s.As("ada", 0).Like(s.T.Context(), liked))
+				report := testenv.Must(s.As("bob", 0).Report(s.T.Context(), social.NewReport{Post: spam, Reason: "spam"}))
 				s.Settle()
 				for _, n := range s.Nodes {
 					n.DB.FillToReserve(true)
@@ -29,9 +41,11 @@ func TestFullDisksRefuseNewDataButNotLogInsOrDeletions(t *testing.T) {
 					t.Errorf("logging in: %d", status)
 				}
 				s.Expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/posts/"+short, nil, nil)
-				s.Moderate(0, social.NewAction{Action: social.ActRemove, Post: spam})
+				s.Moderate(0, social.NewAction{Action: social.ActRemove, Report: report.ID})
+				s.Moderate(0, social.NewAction{Action: social.ActSuspend, User: ian.ID})
+				s.Succeeds(s.Operator().ChangeSettings(s.T.Context(), social.SettingsPatch{RemoteDays: new(7)}))
 				s.Expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/users/me", nil, nil)
-				s.NothingRemains(eve, []string{short, liked})
+				s.NothingRemains(eve, []string{short, liked}, schema.Name("eve")) // a community that federates never reuses a name
 				s.Converge()
 			})
 		})

@@ -83,6 +83,7 @@ type RestoredAccount struct {
 	Following int      `json:"following" doc:"Its follows among them."`
 	Followers int      `json:"followers" doc:"Its followers among them."`
 	Requested int      `json:"requested" doc:"Follows that were requested again, because the other account is locked or on another server."`
+	Blocks    int      `json:"blocks,omitempty" doc:"Blocks of its files that no node had, and that are back. Clients count these."`
 	Notes     []string `json:"notes,omitempty" doc:"What could not be restored and needs attention."`
 }
 

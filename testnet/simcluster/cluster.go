@@ -24,6 +24,7 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/services/accounts/users"
 	"grapevine/services/platform/delivery"
+	"grapevine/store/backupstore"
 	"grapevine/store/blocks"
 	"grapevine/store/memdb"
 )
@@ -42,14 +43,15 @@ type Cluster struct {
 	Defaults  func(i int, cfg *config.Config, deps *node.Deps)
 }
 
-// Node is a node of a Cluster. Its DB and Blocks survive a crash.
+// Node is a node of a Cluster. Its DB, Blocks and Settings survive a crash.
 type Node struct {
 	*node.Node
-	Name   p2p.NodeID
-	DB     *memdb.DB
-	Blocks *blocks.Memory
-	Up     bool
-	Ahead  atomic.Int64 // of its clock, in nanoseconds
+	Name     p2p.NodeID
+	DB       *memdb.DB
+	Blocks   *blocks.Memory
+	Settings config.Stored
+	Up       bool
+	Ahead    atomic.Int64 // of its clock, in nanoseconds
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -137,7 +139,12 @@ func (c *Cluster) Start(i int) {
 	deps := node.Deps{
 		RowCacheBytes: c.Layout.RowCache,
 		Engine:        n.DB, Blocks: n.Blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
-		Secret:   config.Secret{1},
+		Secret:      config.Secret{1},
+		OpenBackups: backupstore.OpenWithKeys, Settings: n.Settings,
+		SaveSettings: func(s config.Stored) error {
+			n.Settings = s
+			return nil
+		},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(n.Ahead.Load())) },
 		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, Web: Web{}, Servers: nobody{}, Webhooks: nobody{},
 	}
@@ -147,7 +154,8 @@ func (c *Cluster) Start(i int) {
 	if c.Configure != nil {
 		c.Configure(&cfg, &deps)
 	}
-	var err error
+	cfg, err := cfg.Inherit(deps.Settings)
+	c.Succeeds(err)
 	n.Node, err = node.Assemble(cfg, deps, slog.New(slog.NewJSONHandler(c.Log, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	if err != nil {
 		c.T.Fatalf("node %d: %v", i, err)

@@ -1,7 +1,8 @@
 # Settings of a Grapevine node, for `grapevine node --config FILE`. The names are those of
 # the flags. Flags override the environment (GRAPEVINE_NAME), which overrides this file.
 
-# Directory for the node's data. It is created if missing.
+# Directory for the node's data. It is created if missing. With --join-token it defaults to
+# grapevine-data.
 #data: "DIR"
 
 # Name of this node. Defaults to the host name.
@@ -29,12 +30,16 @@
 
 # Host name or address at which other nodes reach this one. Defaults to the listen address or,
 # if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one,
-# or else an IPv6 address.
+# or else an IPv6 address. Behind a NAT, it becomes the address that the other nodes see.
 #advertise: "HOST"
 
 # Gossip addresses of existing nodes to join. Nodes that start together with the same list
 # form a new cluster. Without it, a new node starts a new cluster.
 #join: ["HOST:PORT"]
+
+# Join a cluster with a token from grapevine join-token, instead of --join and a copy of the
+# secret. It is used once, and may stay in the settings afterwards.
+#join-token: "TOKEN"
 
 # File with the cluster secret, 64 hex digits. Defaults to DIR/secret, which the first node of
 # a cluster creates.
@@ -44,12 +49,13 @@
 # Restart the node to change it.
 #zone: "NAME"
 
-# The node's share of the data: 100 is the default, and 0 stores none. Restart the node to
+# The node's share of the data: 100 is the default, and 0 stores none. With auto it follows
+# the size of the disk, 1 for each GiB; use that on all nodes or none. Restart the node to
 # change it.
 #weight: 100
 
 # Run as an edge node, which serves all requests but stores only caches. It can be stopped at
-# any time. Requires --join.
+# any time. Requires --join or --join-token.
 #edge: false
 
 # Number of nodes that store each piece of data. The first node sets it for the whole cluster,
@@ -129,10 +135,10 @@
 # in the Mastodon API. Without it, emails contain only codes.
 #public-url: "URL"
 
-# Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. Use the same
-# value on all nodes; one of them takes each backup. Bucket credentials come from
-# AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other
-# than Amazon, add ?endpoint=URL. Off by default.
+# Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. One of the
+# nodes takes each backup. Bucket credentials come from AWS_ACCESS_KEY_ID and
+# AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add
+# ?endpoint=URL. Off by default.
 #backup-to: "DIR"
 
 # Time between backups, such as 24h or 30m. The first is taken immediately.
@@ -146,7 +152,7 @@
 #backup-without-files: false
 
 # Encrypt scheduled backups to these age public keys (age1…). Restoring needs one of the
-# private keys; the nodes do not. Use the same keys on all nodes.
+# private keys; the nodes do not.
 #backup-recipients: ["KEY"]
 
 # Serve HTTPS at --public-url, on ports 443 and 80, with a certificate that the cluster gets

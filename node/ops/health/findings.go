@@ -160,6 +160,10 @@ func (s Reports) Holds(id string, partition int) bool {
 	})
 }
 
+// LostFilesAdvice is the advice for blocks that no node has.
+const LostFilesAdvice = "bring them back with `grapevine restore --files BACKUP --secret-file FILE`, where BACKUP is one from before the loss; " +
+	"if no backup has them, delete the posts or objects that use the files"
+
 // DiskAdvice is the advice for a disk that is full, or will be.
 const DiskAdvice = "free space in the file system of its --data, or enlarge it. Or move data away: add a node (`grapevine join-token --secret-file FILE`), " +
 	"then restart this one with a lower --weight, or with --weight 0 to move everything"

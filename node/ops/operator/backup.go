@@ -8,8 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/backups"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -26,6 +28,8 @@ type Backups struct {
 	Now    func() time.Time
 	// Hold returns the rows to restore for some rows of a backup, with the work that is due held back.
 	Hold func([]store.Entry) []store.Entry
+	// SecretID returns the ID of the cluster secret.
+	SecretID func() string
 	// Secrets is needed only to restore.
 	Secrets Secrets
 	Version schema.ClusterVersion
@@ -42,6 +46,7 @@ type Secrets interface {
 // backupStore is the part of the replicated store that backups use.
 type backupStore interface {
 	Ring() *ring.Ring
+	Get(ctx context.Context, k store.Key) (crdt.Row, error)
 	Export(ctx context.Context, p store.Partition, asIs bool, begin func(*causal.Vector) error, row func(store.Entry) error) error
 	Restore(ctx context.Context, rows []store.Entry) (restored, copyCount int, err error)
 	ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error)
@@ -120,6 +125,9 @@ func (c *contents) add(ctx context.Context, out *archive.PartitionWriter, piece 
 
 // Restore implements httpapi.Backups.
 func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only string) (apitypes.Restored, error) {
+	if only == apitypes.RestoreFinished {
+		return apitypes.Restored{}, b.noteRestore(ctx, []byte{1})
+	}
 	var rows []store.Entry
 	data, isContent, err := archive.Content(block)
 	if !isContent && err == nil {
@@ -128,6 +136,14 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 	if err != nil {
 		return apitypes.Restored{}, social.InvalidField("body", "%v; send the block exactly as it is in the file", err)
 	}
+	switch {
+	case only == apitypes.RestoreCheck:
+		return apitypes.Restored{Rows: len(rows), Unreadable: b.Secrets.Check(rows)}, nil
+	case only == apitypes.RestoreFiles && isContent:
+		return b.heal(ctx, data)
+	case only == apitypes.RestoreFiles:
+		return apitypes.Restored{}, nil
+	}
 	if !resume {
 		if err := b.empty(ctx); err != nil {
 			return apitypes.Restored{}, err
@@ -135,6 +151,9 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 	}
 	if slices.ContainsFunc(rows, func(e store.Entry) bool { return !b.Version.Accepts(e) }) {
 		return apitypes.Restored{}, social.Errorf(social.Conflict, "the backup has data that the previous release would mishandle; finalize this cluster's upgrade, and continue the restore with --force")
+	}
+	if err := b.noteRestore(ctx, nil); err != nil {
+		return apitypes.Restored{}, err
 	}
 	if isContent {
 		_, err := b.Blocks.Put(ctx, data)
@@ -166,6 +185,38 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 		return out, err
 	}
 	return out, b.markWebhooks(ctx, rows)
+}
+
+// noteRestore tells scheduled backups that a restore is under way or, with a value, that it has finished.
+func (b Backups) noteRestore(ctx context.Context, finished []byte) error {
+	ring := b.Store.Ring()
+	if ring == nil {
+		return store.ErrUnavailable
+	}
+	_, err := b.Store.Write(ctx, store.Write{Wait: store.WaitCopies, Mutations: []store.Mutation{{Key: schema.LastRestore(ring.Cluster().ID), Op: store.Put, Value: finished}}})
+	return err
+}
+
+// State implements backups.Config.State. What cannot be read does not hold a backup up.
+func (b Backups) State(ctx context.Context) backups.State {
+	state := backups.State{IsEmpty: b.empty(ctx) == nil}
+	row, _ := b.Store.Get(ctx, schema.LastRestore(b.Store.Ring().Cluster().ID))
+	if last, ok := row.Last(); ok {
+		state.Restored, state.IsRestoring = last.Time.Time(), len(last.Value) == 0
+	}
+	return state
+}
+
+// heal stores a block of a file on all reachable owners, and counts it as restored if it was lost.
+func (b Backups) heal(ctx context.Context, data []byte) (out apitypes.Restored, _ error) {
+	if _, err := b.Blocks.Get(ctx, store.BlockIDOf(data)); errors.Is(err, store.ErrNotFound) {
+		out.Restored = 1
+	}
+	_, err := b.Blocks.Put(store.WithRequest(ctx, &store.Request{Durability: store.All}), data)
+	if err != nil {
+		_, err = b.Blocks.Put(ctx, data)
+	}
+	return out, err
 }
 
 // reloadRules makes the nodes read restored relays and rules for domains. They may have read them when the settings

@@ -7,17 +7,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/archive"
 )
 
 const (
 	// protoRequestPartition requests a partition from a node, for a backup. The request holds the
-	// partition id (2 bytes) and a delivery number (8 bytes). The node sends the partition with
+	// partition id (2 bytes) and a delivery number (8 bytes), and one more byte to include files. The node sends the partition with
 	// protoPartitionChunk, and then returns an empty reply.
 	protoRequestPartition = "node/backup/give"
 	// protoPartitionChunk carries one chunk of a requested partition. The request holds the
@@ -76,7 +78,7 @@ func (g *Gatherer) BackUp(ctx context.Context, f archive.File, files *archive.Sh
 	}
 	cluster := ring.Cluster()
 	out, err := archive.NewSharingWriter(f, archive.Header{
-		Cluster: cluster.ID, PartitionBits: cluster.PartitionBits, Copies: cluster.Copies, Taken: g.now(),
+		Cluster: cluster.ID, PartitionBits: cluster.PartitionBits, Copies: cluster.Copies, Taken: g.now(), Secret: g.SecretID(),
 	}, files)
 	if err != nil {
 		return archive.Summary{}, err
@@ -86,8 +88,10 @@ func (g *Gatherer) BackUp(ctx context.Context, f archive.File, files *archive.Sh
 		if m.Alive {
 			from.Sources = append(from.Sources, archive.Source{
 				Name: "node " + m.ID.Short(), Near: m.ID == g.transport.Self(),
-				Has:  func(p store.Partition) bool { return ring.Owns(m.ID, p) },
-				Open: func(ctx context.Context, p store.Partition) (io.ReadCloser, error) { return g.open(ctx, m.ID, p), nil },
+				Has: func(p store.Partition) bool { return ring.Owns(m.ID, p) },
+				Open: func(ctx context.Context, p store.Partition) (io.ReadCloser, error) {
+					return g.open(ctx, m.ID, p, false), nil
+				},
 			})
 		}
 	}
@@ -101,8 +105,21 @@ func (g *Gatherer) BackUp(ctx context.Context, f archive.File, files *archive.Sh
 	return out.Close()
 }
 
+// Relay implements httpapi.Backups.
+func (g *Gatherer) Relay(ctx context.Context, w io.Writer, from string, p store.Partition, files bool) error {
+	if !slices.ContainsFunc(g.members.Members(), func(m p2p.Member) bool { return string(m.ID) == from }) {
+		return social.InvalidField("from", "must be the ID of a node")
+	}
+	in := g.open(ctx, p2p.NodeID(from), p, files)
+	defer in.Close()
+	if _, err := io.Copy(w, in); err != nil {
+		return fmt.Errorf("%w: %w", store.ErrUnavailable, err)
+	}
+	return nil
+}
+
 // open streams a partition from a node.
-func (g *Gatherer) open(ctx context.Context, node p2p.NodeID, p store.Partition) io.ReadCloser {
+func (g *Gatherer) open(ctx context.Context, node p2p.NodeID, p store.Partition, files bool) io.ReadCloser {
 	ctx, cancel := context.WithCancel(ctx)
 	r, w := io.Pipe()
 	s := &partitionReader{PipeReader: r, cancel: cancel, ended: make(chan struct{})}
@@ -110,9 +127,9 @@ func (g *Gatherer) open(ctx context.Context, node p2p.NodeID, p store.Partition)
 		defer close(s.ended)
 		var err error
 		if node == g.transport.Self() {
-			err = g.Backup(ctx, w, p, false, false)
+			err = g.Backup(ctx, w, p, false, files)
 		} else {
-			err = g.fetch(ctx, w, node, p)
+			err = g.fetch(ctx, w, node, p, files)
 		}
 		_ = w.CloseWithError(err) // never fails
 	}()
@@ -135,7 +152,7 @@ func (s *partitionReader) Close() error {
 }
 
 // fetch requests a partition from a node, and writes it to w.
-func (g *Gatherer) fetch(ctx context.Context, w io.Writer, node p2p.NodeID, p store.Partition) error {
+func (g *Gatherer) fetch(ctx context.Context, w io.Writer, node p2p.NodeID, p store.Partition, files bool) error {
 	ctx, cancel := context.WithTimeout(ctx, partitionTimeout)
 	defer cancel()
 	d := &delivery{from: node, out: w, late: time.AfterFunc(chunkTimeout, cancel)}
@@ -152,6 +169,9 @@ func (g *Gatherer) fetch(ctx context.Context, w io.Writer, node p2p.NodeID, p st
 	}()
 	request := binary.BigEndian.AppendUint16(nil, uint16(p))
 	request = binary.BigEndian.AppendUint64(request, number)
+	if files {
+		request = append(request, 1)
+	}
 	_, err := g.transport.Call(ctx, node, protoRequestPartition, request)
 	return err
 }
@@ -176,7 +196,7 @@ var errNoDelivery = &p2p.RemoteError{Code: "unawaited", Message: "this node is n
 
 // sendPartition sends a partition to the node that requested it.
 func (g *Gatherer) sendPartition(ctx context.Context, to p2p.NodeID, request []byte) ([]byte, error) {
-	if len(request) != 10 {
+	if len(request) != 10 && len(request) != 11 {
 		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
 	}
 	pieces := bufio.NewWriterSize(chunkWriter(func(piece []byte) error {
@@ -185,7 +205,7 @@ func (g *Gatherer) sendPartition(ctx context.Context, to p2p.NodeID, request []b
 		_, err := g.transport.Call(ctx, to, protoPartitionChunk, append(request[2:10:10], piece...))
 		return err
 	}), chunkSize)
-	err := g.Backup(ctx, pieces, store.Partition(binary.BigEndian.Uint16(request)), false, false)
+	err := g.Backup(ctx, pieces, store.Partition(binary.BigEndian.Uint16(request)), false, len(request) == 11)
 	if err == nil {
 		err = pieces.Flush()
 	}

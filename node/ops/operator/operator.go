@@ -82,7 +82,9 @@ type Config struct {
 	// Loopback says that the API's own listener cannot be reached from other machines.
 	Loopback bool
 	// Settings names the settings in use that should be set on all nodes or on none.
-	Settings []string
+	Settings func() []string
+	// LostFiles returns the files with blocks that this node should have, and that no node has.
+	LostFiles func(context.Context) ([]apitypes.LostFile, error)
 	// History is the file that stores the node's load history and events; "" means in memory.
 	History string
 	// HasOverdue, if not nil, reports whether the node stores work that a restore holds back.
@@ -152,6 +154,7 @@ func New(cfg Config) *Service {
 	cfg.Transport.Handle(protoHeld, s.answerHeld)
 	cfg.Transport.Handle(protoReport, s.answerReport)
 	cfg.Transport.Handle(protoReportOf, s.answerReportOf)
+	cfg.Transport.Handle(protoLostFiles, s.answerLostFiles)
 	s.past = s.newHistory()
 	cfg.Transport.Handle(protoHistory, s.answerHistory)
 	cfg.Transport.Handle(protoOthers, s.answerOthers)

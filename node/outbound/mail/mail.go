@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"sync/atomic"
 	"text/template"
 	"time"
 
@@ -44,6 +45,7 @@ type Config struct {
 	// smtps://USER@HOST:PORT for implicit TLS.
 	Server       string
 	PasswordFile string
+	Password     string // used without a PasswordFile
 	From         string
 	Templates    string // a directory whose files override the built-in templates
 	PublicURL    string // the console's public URL; without it, messages have codes but no links
@@ -62,7 +64,7 @@ type Config struct {
 // Service sends e-mail. It is safe for concurrent use.
 type Service struct {
 	cfg       Config
-	server    *server // nil if mail is logged
+	server    atomic.Pointer[server] // nil if mail is logged
 	templates map[string]*template.Template
 	cipher    secrets.Cipher
 	local     chan task
@@ -87,13 +89,22 @@ func New(cfg Config) (*Service, error) {
 			return nil, fmt.Errorf("the template %s.txt: %w; fix it, or omit --mail-templates", name, err)
 		}
 	}
-	if cfg.Server != "" {
-		var err error
-		if s.server, err = newServer(cfg); err != nil {
-			return nil, err
-		}
+	if err := s.SetServer(cfg); err != nil {
+		return nil, err
 	}
 	return s, nil
+}
+
+// SetServer sends further mail through the Server of cfg, with its password and sender. After an error, nothing has changed.
+func (s *Service) SetServer(cfg Config) (err error) {
+	var next *server
+	if cfg.Server != "" {
+		if next, err = newServer(cfg); err != nil {
+			return err
+		}
+	}
+	s.server.Store(next)
+	return nil
 }
 
 // Send queues a message for sending.
@@ -122,7 +133,7 @@ func (s *Service) SendReset(ctx context.Context, username, address string) error
 // submit queues a task. If mail is only logged, this node handles the task itself.
 func (s *Service) submit(ctx context.Context, t task) error {
 	t.ID, t.At = rand.Text(), s.cfg.Now()
-	if s.server != nil {
+	if s.server.Load() != nil {
 		return s.enqueue(ctx, t, "")
 	}
 	return s.keep(t)
@@ -230,9 +241,10 @@ func (s *Service) deliver(ctx context.Context, id string, m social.MailMessage) 
 	if err != nil {
 		return errors.Join(errRefused, err)
 	}
-	if s.server == nil {
+	server := s.server.Load()
+	if server == nil {
 		s.cfg.Log.Warn("logging an email because --smtp is not set", "to", m.To, "subject", subject, "code", m.Code, "text", body)
 		return nil
 	}
-	return s.server.send(ctx, id, m.To, subject, body)
+	return server.send(ctx, id, m.To, subject, body)
 }

@@ -58,7 +58,10 @@ func newServer(cfg Config) (*server, error) {
 		s.options = append(s.options, gomail.WithDialContextFunc(cfg.Dial))
 	}
 	if u.User != nil {
-		password, err := os.ReadFile(cfg.PasswordFile)
+		password := []byte(cfg.Password)
+		if cfg.PasswordFile != "" {
+			password, err = os.ReadFile(cfg.PasswordFile)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("--smtp-password-file: %w", err)
 		}

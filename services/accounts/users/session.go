@@ -87,9 +87,13 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 		{Key: schema.Credential(u.ID), Op: store.Put, Value: schema.EncodeCredential(u.Username, phc)},
 	}
 	if s.policy != nil {
-		waits, err := s.policy.Admit(ctx, n)
+		waits, role, err := s.policy.Admit(ctx, n)
 		if err != nil {
 			return social.Session{}, s.releaseOnFailure(ctx, u.Username, claim, err)
+		}
+		if role != "" {
+			u.Role, ms[0].Fields = role, []store.FieldValue{schema.Text(schema.FieldRole, string(role))}
+			ms = append(ms, store.Mutation{Key: schema.Role(u.ID), Op: store.Put})
 		}
 		if waits {
 			u.Standing, ms[0].Fields = social.Pending, []store.FieldValue{schema.Flag(schema.FieldPending, true)}

@@ -45,7 +45,7 @@ type Policy interface {
 	Precheck(ctx context.Context, n social.NewUser) error
 	// Admit accepts a sign-up request, and reports whether the account needs a moderator's
 	// approval.
-	Admit(ctx context.Context, n social.NewUser) (pending bool, err error)
+	Admit(ctx context.Context, n social.NewUser) (pending bool, role social.Role, err error)
 	// Staff returns the ids of the accounts to notify of a sign-up.
 	Staff(ctx context.Context) []string
 	// Screen refuses texts that are not allowed.

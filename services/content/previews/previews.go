@@ -99,6 +99,9 @@ func (l Links) isFinal(f schema.FetchedPreview, link string) bool {
 
 // Service creates previews. It is safe for concurrent use.
 type Service struct {
+	// IsOff, if set, reports whether the operator has turned previews off.
+	IsOff func() bool
+
 	Links
 	Rows  store.Rows
 	Posts Posts
@@ -122,11 +125,13 @@ func (s *Service) Of(ctx context.Context, viewer social.Identity, id string) (so
 		return social.Preview{}, errNoLink
 	case post.Card != nil:
 		return *post.Card, nil
-	case s.Web == nil:
+	case !s.isOn():
 		return social.Preview{URL: link, Missing: "link previews are disabled; the operator can enable them with --link-previews"}, nil
 	}
 	return s.await(ctx, post.ID)
 }
+
+func (s *Service) isOn() bool { return s.Web != nil && (s.IsOff == nil || !s.IsOff()) }
 
 var errNoLink = social.Errorf(social.NotFound, "the post has no link")
 

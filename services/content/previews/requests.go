@@ -35,7 +35,7 @@ func (s *Service) handle(ctx context.Context, k store.Key) error {
 	if err != nil || !rows[0].Exists() {
 		return err
 	}
-	if request, _ := rows[0].Last(); s.Web != nil {
+	if request, _ := rows[0].Last(); s.isOn() {
 		if err := s.attach(ctx, schema.Other(k), string(request.Value)); err != nil && !errors.Is(err, schema.ErrMalformed) {
 			return err
 		}

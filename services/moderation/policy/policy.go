@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -27,6 +28,10 @@ const (
 
 // Service applies the rules. All its fields but Version, PublicURL and Sharing are required. It is safe for concurrent use.
 type Service struct {
+	// Secrets and Cluster, which returns its ID, are needed for the first admin's link.
+	Secrets *secrets.Keyring
+	Cluster func() string
+
 	Rows store.Rows
 	// Current reports whether Invalidate was called for every change of a slot that ctx's session
 	// must see.

@@ -100,7 +100,7 @@ func (c *community) wantAdmit(want, invite string) {
 	c.t.Helper()
 	n := social.NewUser{Invite: invite}
 	expected := c.Precheck(c.t.Context(), n)
-	pending, err := c.Admit(c.t.Context(), n)
+	pending, _, err := c.Admit(c.t.Context(), n)
 	got := outcome(err)
 	if err == nil && pending {
 		got = "pending"
@@ -241,7 +241,7 @@ func TestIsolatedNodeAppliesLastKnownRules(t *testing.T) {
 		knew.wantVet("refused", spam)
 		knew.wantAdmit("forbidden", "")
 		never.wantVet("allowed", spam)
-		if _, err := never.Admit(c.t.Context(), social.NewUser{}); !errors.Is(err, store.ErrUnavailable) {
+		if _, _, err := never.Admit(c.t.Context(), social.NewUser{}); !errors.Is(err, store.ErrUnavailable) {
 			c.t.Errorf("a node without rules answers a sign-up with %v", err)
 		}
 	})

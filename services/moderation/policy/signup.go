@@ -21,14 +21,17 @@ func (s *Service) Precheck(ctx context.Context, n social.NewUser) error {
 }
 
 // Admit accepts a sign-up request, and counts the use of its invitation. It reports whether the
-// account needs a moderator's approval. Each side of a network split may use up an invitation's
+// account needs a moderator's approval, and its role. Each side of a network split may use up an invitation's
 // remaining uses.
-func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, err error) {
+func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, role social.Role, err error) {
 	mode, invite, err := s.checkSignUp(ctx, n)
-	if err != nil || invite.Code == "" {
-		return mode == social.SignUpApproval, err
+	if err == nil && isFirstAdmin(n) {
+		return false, social.RoleAdmin, s.admitFirstAdmin(ctx)
 	}
-	return false, txn.RunSerial(ctx, invite.Code, func(tx context.Context) error {
+	if err != nil || invite.Code == "" {
+		return mode == social.SignUpApproval, "", err
+	}
+	return false, "", txn.RunSerial(ctx, invite.Code, func(tx context.Context) error {
 		used, err := s.Rows.Count(tx, uses(invite))
 		if err != nil {
 			return fmt.Errorf("count the uses of an invitation: %w", err)
@@ -47,6 +50,8 @@ func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (mode socia
 	switch mode = settings.SignUp; {
 	case s.Takeover(ctx).Copying: // the name may be one that has not been copied yet
 		return mode, invite, social.ErrCopying
+	case isFirstAdmin(n):
+		return mode, invite, s.checkFirstAdmin(ctx, n.Invite)
 	case err != nil, mode == social.SignUpOpen, mode == social.SignUpApproval && n.Invite == "":
 		return mode, invite, err
 	case mode == social.SignUpClosed:

@@ -20,10 +20,10 @@ var choices = map[string]int{
 	"consistency.LatestOf":        2,
 	"consistency.Majority":        39,
 	"consistency.WriteEverywhere": 11,
-	"store.All":                   2,
+	"store.All":                   3,
 	"store.Everyone":              2,
-	"store.Quorum":                4,
-	"store.WaitCopies":            2,
+	"store.Quorum":                5,
+	"store.WaitCopies":            3,
 }
 
 var choice = regexp.MustCompile(`\b(consistency\.[A-Z]\w*|store\.(Quorum|Everyone|All|WaitAll|WaitCopies))\b`)

@@ -106,7 +106,7 @@ var (
 	FieldUnanswered = field(Field{Number: 3, Name: "unanswered", Feature: safeAdditions}, FamilyIdempotency) // the ids of posts that no client was told of
 
 	FamilyReach = family(Kind{Number: 19, Name: "changes of visibility", Key: Parts{userID("user"), label("what")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Essential: true,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
 )
 

@@ -25,6 +25,13 @@ var (
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral})
 )
 
+// What has happened to one cluster: a restore, or the use of a join token or of the first admin's link.
+var (
+	FamilyClusterEvent = family(Kind{Number: 127, Name: "cluster events", Key: Parts{label("community"), label("cluster"), label("event")},
+		Origin: source, Lifetime: never, Handler: nobody, Feature: safeAdditions, Sync: everyChange, Essential: true,
+		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
+)
+
 // The names that things had on a server that the community has taken over, and what was copied from there.
 var (
 	FamilyForeign = family(Kind{Number: 111, Name: "foreign name", Key: Parts{label("name")},

@@ -34,7 +34,7 @@ var (
 	FamilyFormerActor = family(Kind{Number: 104, Name: "account that its server deleted", Key: Parts{label("name")},
 		Origin: from(FamilyCredential), Lifetime: never, Handler: nobody})
 	FamilyDomainRule = family(Kind{Number: 249, Name: "rules for domains", Key: Parts{label("community"), label("domain")},
-		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Essential: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyDomainBlock = family(Kind{Number: 250, Name: "blocked domains", Key: Parts{userID("user"), label("domain")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,

@@ -9,7 +9,7 @@ import (
 // the account.
 var (
 	FamilyReport = family(Kind{Number: 80, Name: "report", Key: Parts{label("state"), label("report")},
-		Origin: source, Lifetime: withAccount, Handler: nobody, Sync: removals, Indexed: true,
+		Origin: source, Lifetime: withAccount, Handler: nobody, Sync: removals, Indexed: true, Essential: true,
 		Export: notExported(ofModerators), Restore: notRestored(maybeResolved), Feed: notFed(ofModerators), Access: Neutral})
 	FieldEvidence     = field(Field{Number: 1, Name: "evidence"}, FamilyReport) // maps the IDs of the post's media to those of their copies
 	FieldAssignee     = field(Field{Number: 62, Name: "assignee"}, FamilyReport)
@@ -25,7 +25,7 @@ var (
 	FieldSanctions = field(Field{Number: 1, Name: "sanctions", Feature: safeAdditions}, FamilyAction) // those that it imposes or lifts: see Sanctions
 
 	FamilySetting = family(Kind{Number: 83, Name: "community settings", Key: Parts{label("community"), label("name")},
-		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Essential: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyFilter = family(Kind{Number: 84, Name: "community filters", Key: Parts{label("community"), label("filter")},
 		Origin: source, Lifetime: never, Handler: nobody,

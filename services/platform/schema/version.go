@@ -41,6 +41,7 @@ var (
 	AccountRestore     = feature(Feature{Name: "restoring an account", Version: 5})
 	ServerTakeover     = feature(Feature{Name: "taking over a Mastodon server", Version: 5})
 	StoredIndexes      = feature(Feature{Name: "indexes that keep long lists and large counts fast", Version: 5})
+	ClusterSettings    = feature(Feature{Name: "settings that are stored in the cluster", Version: 5})
 	LateMentions       = feature(Feature{Name: "mentions of names that were unreachable", Version: 5, Before: omitted})
 
 	safeAdditions = Feature{Version: 5, Before: written}

@@ -165,7 +165,7 @@ func diskUsage(dir string) (bytes int64) {
 	// Errors are ignored, since a running node removes files.
 	_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
 		var stat syscall.Stat_t
-		if syscall.Lstat(path, &stat) == nil {
+		if syscall.Lstat(path, &stat) == nil && filepath.Base(path) != "ballast" {
 			bytes += stat.Blocks * 512
 		}
 		return nil

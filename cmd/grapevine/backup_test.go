@@ -1,0 +1,54 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/config"
+	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
+)
+
+func TestAReplacementClusterBacksUpOnlyOnceItIsRestored(t *testing.T) {
+	t.Parallel()
+	onSite(t, simcluster.Layout{Nodes: 1}, func(old *simulatedSite) {
+		dir, _, _ := old.backUpPicture()
+		file := filepath.Join(dir, old.says("backup list", `verified +\S+ +`+config.Secret{1}.ID()+` +(\S+)`))
+		for _, target := range []string{dir, old.T.TempDir()} { // in a new target, it begins with an empty backup
+			openSite(old.T, simcluster.Layout{Nodes: 5}, config.Secret{1}, func(s *simulatedSite) {
+				s.says("config set --backup-to "+target, "")
+				time.Sleep(2 * time.Minute)
+				s.says("restore "+file, "")
+				time.Sleep(90 * time.Second)
+				all := testenv.Must(s.Operator().Backups(s.T.Context())).Items
+				if len(all) != 2 || all[1].Cluster != s.Nodes[0].Store().Ring().Cluster().ID || all[1].Blocks == 0 || *all[1].Rows < *all[0].Rows {
+					s.T.Errorf("the backups are:\n%s", s.says("backup list", "(?s).*"))
+				}
+			})
+		}
+	})
+}
+
+func TestARestoredCopyIsWarnedOfAnotherSecretFirstAndInheritsNoSettings(t *testing.T) {
+	t.Parallel()
+	onSite(t, simcluster.Layout{Nodes: 1}, func(old *simulatedSite) {
+		dir, _, _ := old.backUpPicture()
+		file := filepath.Join(dir, "by-hand.gvb")
+		old.says("backup "+file, "secret with the ID "+config.Secret{1}.ID())
+		openSite(old.T, simcluster.Layout{Nodes: 1}, config.Secret{2}, func(s *simulatedSite) {
+			var out strings.Builder
+			asked := &console{ctx: s.T.Context(), client: s.Operator(), out: &out, err: &out, answers: strings.NewReader("n\n")}
+			err := (&restoreVerb{operator: operator{Token: s.Tokens[simcluster.Operator]}, File: file}).Run(asked)
+			if err == nil || !strings.Contains(out.String(), config.Secret{1}.ID()+", but this cluster has "+config.Secret{2}.ID()) {
+				s.T.Errorf("%v: %s", err, &out)
+			}
+			s.says("restore "+file, `(?s)Nothing has been restored yet.*are not in a backup.*Restored \d+ rows`) // so the cluster was still empty
+			time.Sleep(2 * time.Minute)
+			if kept := testenv.Must(old.Operator().Backups(s.T.Context())).Items; len(kept) != 2 {
+				s.T.Errorf("the original's target has %+v", kept)
+			}
+		})
+	})
+}

@@ -1,0 +1,60 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"grapevine/node/apitypes"
+	"grapevine/node/join"
+	"grapevine/node/settings"
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+const otherClusterAdvice = "to join, start the node with an empty --data and without --secret-file; to keep what it has, remove the token"
+
+// openSettings must precede openStore.
+func (n *Node) openSettings() {
+	n.settings = settings.New(settings.Config{
+		Node: n.cfg, Saved: n.deps.Settings, Save: n.deps.SaveSettings, Secrets: n.secrets, Version: n.version,
+		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now,
+	})
+}
+
+func (n *Node) startJoinTokens() {
+	n.joinTokens = join.NewServer(join.Config{
+		Rows: n.store, View: n.store.RingView, Secrets: n.secrets, Settings: n.settings.Stored,
+		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now, Log: n.log,
+	})
+}
+
+// JoinTokens returns the service that issues and redeems join tokens.
+func (n *Node) JoinTokens() *join.Server { return n.joinTokens }
+
+// FirstAdminCode returns the invitation with which the first admin signs up, or "" unless the community is new.
+func (n *Node) FirstAdminCode(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	if held, _ := n.store.ScanIndexHeld(store.IndexRange{Family: schema.FamilyUser, Limit: 1}); len(held) > 0 || !n.hasNoAccounts(ctx) {
+		return ""
+	}
+	return n.policy.FirstAdminCode(ctx)
+}
+
+func (n *Node) hasNoAccounts(ctx context.Context) bool {
+	users, coverage, err := n.store.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyUser, Limit: 1})
+	return (err == nil || errors.Is(err, store.ErrNotFound)) && len(users) == 0 && coverage.Answered == coverage.Asked
+}
+
+// problems returns the health problems of the node's services.
+func (n *Node) problems() []apitypes.HealthProblem {
+	all := slices.Concat(n.scheduled.Problems(), n.fileProblems(), n.keeper.Problems(), n.settings.Problems())
+	if n.deps.AddressProblem != nil {
+		if what, do := n.deps.AddressProblem(); what != "" {
+			all = append(all, apitypes.HealthProblem{What: what, Do: do, Severity: apitypes.HealthDegraded})
+		}
+	}
+	return all
+}
