@@ -74,14 +74,11 @@ func (m *Machine) keepRecord() {
 		m.log.Warn("could not record the node's address and settings; commands need --node and --secret-file until it is restarted", "error", err)
 		return
 	}
-	update := func() {
-		if err := m.saveRecord(); err != nil {
-			m.log.Warn("could not record the cluster's settings", "error", err)
-		}
-	}
 	m.parts.add("the record", m.onceServing(func(context.Context) {
 		_ = m.settings.Watch(func(*settings.Effective) error {
-			update()
+			if err := m.saveRecord(); err != nil {
+				m.log.Warn("could not record the cluster's settings", "error", err)
+			}
 			return nil
 		})
 	}))

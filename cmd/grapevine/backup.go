@@ -354,10 +354,9 @@ func (v *restoreVerb) Run(c *console) error {
 	}
 	undone := c.adaptAdvice(undoneByRestore, v.operator)
 	fmt.Fprintf(c.err, "Warning: %s.\n", undone)
-	notRestored := c.adaptAdvice(settingsNotRestored, v.operator)
-	fmt.Fprintf(c.err, "Note: %s.\n", notRestored)
+	fmt.Fprintf(c.err, "Note: %s.\n", settingsNotRestored)
 	if c.json {
-		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "lacking": summary.Lacking, "digest": summary.Digest, "unreadable": unreadable, "notes": []string{undone, notRestored}})
+		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "lacking": summary.Lacking, "digest": summary.Digest, "unreadable": unreadable, "notes": []string{undone, settingsNotRestored}})
 	}
 	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists are being rebuilt in the background.\n", summary.Rows, v.File)
 	c.reportLacking(summary.Lacking)

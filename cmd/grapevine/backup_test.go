@@ -35,6 +35,9 @@ func TestARestoredCopyIsWarnedOfAnotherSecretFirstAndInheritsNoSettings(t *testi
 	t.Parallel()
 	onSite(t, simcluster.Layout{Nodes: 1}, func(old *simulatedSite) {
 		dir, _, _ := old.backUpPicture()
+		if out, ok := old.try("config set --backup-keep x"); ok || !strings.Contains(out, `--backup-keep: "x" must be`) {
+			old.T.Errorf("a bad value: %s", out)
+		}
 		file := filepath.Join(dir, "by-hand.gvb")
 		old.says("backup "+file, "secret with the ID "+config.Secret{1}.ID())
 		openSite(old.T, simcluster.Layout{Nodes: 1}, config.Secret{2}, func(s *simulatedSite) {

@@ -97,7 +97,7 @@ func (c *console) changeSettings(as operator, values map[string]string) error {
 	}
 	stored, err := api.ChangeClusterSettings(c.ctx, client.ClusterSettingsPatch{Values: values})
 	if p, ok := errors.AsType[*client.Problem](err); ok && p.Status == http.StatusUnprocessableEntity {
-		return usage{errors.New(strings.NewReplacer("values.", "", "values: ", "").Replace(p.Detail))}
+		return usage{errors.New(strings.TrimPrefix(strings.Replace(p.Field, "values.", "--", 1)+": "+p.Detail, "values: "))}
 	}
 	if err != nil {
 		return c.withAdvice(err)

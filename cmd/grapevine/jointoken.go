@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -35,6 +36,9 @@ func (v *joinTokenVerb) Run(c *console) error {
 		return err
 	}
 	token, err := api.CreateJoinToken(c.ctx, client.NewJoinToken{TTLSeconds: int(v.TTL.Seconds())})
+	if client.StatusOf(err) == http.StatusConflict {
+		return &hinted{err, "see what the rotation waits for with `grapevine status`"}
+	}
 	if err != nil {
 		return c.withAdvice(err)
 	}

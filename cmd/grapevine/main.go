@@ -256,6 +256,8 @@ func (c *console) withAdvice(err error) error {
 				"run this command on the node's machine"
 		case p.Kind() == client.KindRevoked:
 			do = revokedAdvice
+		case p.Detail == social.ErrUpgrading.Error():
+			do = "finish the upgrade; `grapevine status` says what it waits for"
 		case p.RetryAfter > 0:
 			do = "try again in a moment, or try another node with --node URL"
 		case p.Detail == social.ErrMembersOnly.Error():

@@ -108,6 +108,7 @@ func (a *Reader) fetch(f frame) error {
 	}
 	a.read.Lacking += record.Lacking
 	if a.onlyRows || len(record.Blocks) == 0 {
+		a.read.Blocks += int64(len(record.Blocks))
 		return nil
 	}
 	if a.stored == nil {

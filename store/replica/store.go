@@ -144,7 +144,7 @@ type Store struct {
 
 	queue         chan queued
 	room          *semaphore.Weighted
-	lackedSpace   atomic.Pointer[time.Time] // when a commit last did
+	lackedSpace   atomic.Pointer[time.Time] // when a commit last failed with ErrNoSpace
 	submitting    sync.RWMutex              // read-locked while queueing; locked once, to refuse what is queued
 	keyFilter     keyFilter
 	indexProgress atomic.Pointer[indexProgress]
