@@ -42,7 +42,10 @@ func (n *Node) startBackups(metrics prometheus.Registerer, gatherer *operator.Ga
 	})
 	var used backupSettings
 	changes := make(chan func(*backups.Config), 1) // the latest
-	n.parts.add("scheduled backups", n.onceServing(func(ctx context.Context) { n.scheduled.RunWith(ctx, changes) }))
+	n.parts.add("scheduled backups", n.onceServing(func(ctx context.Context) {
+		n.settings.Sync(ctx) // while it was down, backups may have become encrypted, or more may be kept
+		n.scheduled.RunWith(ctx, changes)
+	}))
 	return n.settings.Watch(func(e *settings.Effective) error {
 		next := backupSettings{e.BackupTo, e.BackupKeyID, e.BackupKey, strings.Join(e.BackupRecipients, ","), e.BackupEvery, e.BackupKeep, e.BackupWithoutFiles}
 		if next == used || e.Edge {
