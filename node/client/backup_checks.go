@@ -12,7 +12,8 @@ import (
 	"grapevine/store/archive"
 )
 
-// The types of lists of backups and lost files.
+// The types of lists of backups and lost files. Their comments are in node/apitypes.
+
 type (
 	BackupList   = apitypes.BackupList
 	StoredBackup = apitypes.StoredBackup

@@ -6,7 +6,8 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// The types of setting up a cluster.
+// The types of setting up a cluster. Their comments are in node/apitypes.
+
 type (
 	ClusterSettings      = apitypes.ClusterSettings
 	ClusterSettingsPatch = apitypes.ClusterSettingsPatch
