@@ -72,6 +72,7 @@ func New(cfg Config) *Gateway {
 
 // Serve answers requests on a listener until Close is called, which closes it.
 func (g *Gateway) Serve(l net.Listener) error {
+	defer context.AfterFunc(g.ctx, func() { l.Close() })() // a shutdown misses a listener that is not being served yet
 	err := g.app.Listener(paced{netutil.LimitListener(l, g.cfg.MaxConnections)}, fiber.ListenConfig{DisableStartupMessage: true})
 	if err != nil && !errors.Is(err, net.ErrClosed) {
 		return fmt.Errorf("serving S3: %w", err)

@@ -133,3 +133,19 @@ func (s *testGateway) run(t *testing.T, program string, args ...string) string {
 	}
 	return string(out)
 }
+
+func TestServeReturnsIfTheGatewayWasClosedBeforeItBegan(t *testing.T) {
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	g := s3.New(s3.Config{Log: slog.New(slog.DiscardHandler), MaxConnections: 1})
+	if err := g.Close(); err != nil {
+		t.Fatal(err)
+	}
+	timeout := time.AfterFunc(20*time.Second, func() { l.Close() })
+	if err := g.Serve(l); err != nil || !timeout.Stop() {
+		t.Fatalf("Serve went on after Close: %v", err)
+	}
+}
