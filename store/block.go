@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"fmt"
 )
 
@@ -42,3 +43,6 @@ func (id BlockID) String() string { return hex.EncodeToString(id[:]) }
 
 // Slot returns the slot in which the block is stored.
 func (id BlockID) Slot() Slot { return Slot(binary.BigEndian.Uint16(id[:])) }
+
+// ErrPurged refuses a block that must never be stored again.
+var ErrPurged = errors.New("store: the content was purged")

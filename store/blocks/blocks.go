@@ -60,6 +60,7 @@ type Store struct {
 
 	unreadable blockSet // their last read failed
 	lost       blockSet // see Lost
+	purged     atomic.Pointer[map[store.BlockID]bool]
 
 	mu         sync.Mutex
 	leave      *ring.Ring // the placement after this node has left; nil unless it is leaving
@@ -127,6 +128,9 @@ func (s *Store) putLocal(id store.BlockID, data []byte) error {
 	err := s.cfg.Disk.Put(id, data, s.reserve.Load())
 	if err != nil {
 		return err
+	}
+	if s.isPurged(id) { // checked last, so that a concurrent Purge cannot miss it
+		return s.cfg.Disk.Remove(id)
 	}
 	s.unreadable.remove(id)
 	s.forgetLoss(id)

@@ -127,6 +127,15 @@ func (c *DirCache) Put(id store.BlockID, data []byte) {
 	c.shrink()
 }
 
+// Remove implements Cache.
+func (c *DirCache) Remove(id store.BlockID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if at := c.byID[id]; at != nil {
+		c.remove(at)
+	}
+}
+
 // SetReserve implements Cache.
 func (c *DirCache) SetReserve(reserve uint64) {
 	c.mu.Lock()

@@ -238,6 +238,7 @@ func (d *Dir) Renew(id store.BlockID) error { return os.Chtimes(d.file(id), time
 // Remove implements Disk.
 func (d *Dir) Remove(id store.BlockID) error {
 	d.distrust(id)
+	_ = os.Remove(filepath.Join(d.damaged(), id.String())) // usually there is none
 	if err := os.Remove(d.file(id)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("blocks: %w", err)
 	}

@@ -20,7 +20,7 @@ type Disk interface {
 	Has(id store.BlockID) bool
 	// Renew resets a block's age, as if it had just been stored.
 	Renew(id store.BlockID) error
-	// Remove removes a block if it exists.
+	// Remove removes a block if it exists, also a damaged one.
 	Remove(id store.BlockID) error
 	// List returns the blocks whose IDs begin with the given byte, in ID order.
 	List(first byte) ([]Held, error)
@@ -33,6 +33,8 @@ type Cache interface {
 	Get(id store.BlockID) ([]byte, bool)
 	// Put caches a block under its ID, if there is room.
 	Put(id store.BlockID, data []byte)
+	// Remove evicts a block if it is cached.
+	Remove(id store.BlockID)
 	// SetReserve makes the cache evict blocks, now and later, while less than reserve bytes are
 	// free.
 	SetReserve(reserve uint64)
@@ -43,6 +45,7 @@ type noCache struct{}
 
 func (noCache) Get(store.BlockID) ([]byte, bool) { return nil, false }
 func (noCache) Put(store.BlockID, []byte)        {}
+func (noCache) Remove(store.BlockID)             {}
 func (noCache) SetReserve(uint64)                {}
 
 // Held is a block on a disk.

@@ -13,6 +13,9 @@ import (
 
 // Get implements store.Blocks: from this node's disk or cache, else from the healthiest owner.
 func (s *Store) Get(ctx context.Context, id store.BlockID) ([]byte, error) {
+	if s.isPurged(id) {
+		return nil, fmt.Errorf("block %s: %w", id, store.ErrNotFound)
+	}
 	data, local := s.getLocal(id)
 	if local == nil {
 		return data, nil
@@ -22,7 +25,9 @@ func (s *Store) Get(ctx context.Context, id store.BlockID) ([]byte, error) {
 	}
 	data, err := s.fetch(ctx, id)
 	if err == nil {
-		s.cfg.Cache.Put(id, data)
+		if s.cfg.Cache.Put(id, data); s.isPurged(id) {
+			s.cfg.Cache.Remove(id)
+		}
 	} else if errors.Is(err, store.ErrNotFound) && !s.lost.has(id) {
 		s.needsPass.Store(true) // so that the loss is reported
 	}

@@ -305,7 +305,7 @@ func (w *walk) fetch(ctx context.Context, id store.BlockID) error {
 
 // obtain fetches a block from another node and stores it locally.
 func (s *Store) obtain(ctx context.Context, id store.BlockID) error {
-	if fault.SkipBlockCopies.IsOn() {
+	if fault.SkipBlockCopies.IsOn() || s.isPurged(id) {
 		return nil
 	}
 	data, err := s.fetch(ctx, id)

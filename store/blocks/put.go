@@ -25,6 +25,9 @@ func (s *Store) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 	if len(data) > store.MaxBlock {
 		return id, store.ErrTooLarge
 	}
+	if s.isPurged(id) {
+		return id, store.ErrPurged
+	}
 	r := s.cfg.Ring()
 	if r == nil {
 		return id, store.ErrUnavailable

@@ -1,0 +1,26 @@
+package blocks
+
+import (
+	"cmp"
+
+	"grapevine/store"
+)
+
+// Purge deletes blocks from this node's disk and cache, whatever refers to them, and refuses them until the next call.
+func (s *Store) Purge(ids map[store.BlockID]bool) (err error) {
+	s.purged.Store(&ids)
+	for id := range ids {
+		s.cfg.Cache.Remove(id)
+		s.forgetLoss(id)
+		if s.cfg.Disk.Has(id) {
+			s.needsPass.Store(true) // which counts the blocks again
+		}
+		err = cmp.Or(err, s.cfg.Disk.Remove(id))
+	}
+	return err
+}
+
+func (s *Store) isPurged(id store.BlockID) bool {
+	ids := s.purged.Load()
+	return ids != nil && (*ids)[id]
+}
