@@ -166,7 +166,7 @@ func readsClock(sel *ast.SelectorExpr) bool {
 }
 
 func doesIO(imported string) bool {
-	return covers([]string{"os/...", "net/...", "log/...", "io/fs", "io/ioutil", "database/...", "syscall"}, imported)
+	return covers([]string{"os/...", "net/...", "log/...", "io/fs", "io/ioutil", "database/...", "syscall"}, imported) && imported != "net/netip" // which only has values
 }
 
 func isService(pkg string) bool { return strings.HasPrefix(pkg, "services/") }

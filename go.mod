@@ -11,6 +11,7 @@ require (
 	filippo.io/keygen v1.0.0 // RSA keys that every node derives alike, for ActivityPub
 	github.com/KimMachineGun/automemlimit v1.0.2 // sets Go's memory limit from the container or systemd service
 	github.com/alecthomas/kong v1.17.0 // command-line parsing, help and environment variables
+	github.com/altcha-org/altcha-lib-go v1.0.0 // the proof of work for sign-ups
 	github.com/anishathalye/porcupine v1.3.1 // tests: checks histories of transactions for linearizability
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.109.1 // the S3 types in versitygw's interfaces
 	github.com/bbrks/go-blurhash v1.2.0 // placeholders shown while an image loads

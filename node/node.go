@@ -218,7 +218,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Rows: n.store, Users: accounts, Files: n.files, Secrets: n.secrets, Now: n.deps.Now,
 	})
 	inbox := notify.New(notify.Config{
-		Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen,
+		Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.ScreenFor,
 		HasFederated: rules.HasFederated, Now: n.deps.Now, Watermarks: n.store.Watermarks(), PartitionOf: (*liveRing)(n).PartitionOf,
 	})
 	listService := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
@@ -231,15 +231,14 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	moderators = &moderation.Service{
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Web: servers, Ended: n.logInEnded, Now: n.deps.Now,
+		Inbox: inbox, Object: n.publishedObject, Backups: n.backupsHolding,
 	}
-	n.checkBlocklists(moderators)
-	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
+	n.startModeration(moderators)
 	n.makeEmoji(uploads, moderators)
-	n.parts.add("the list of staff after an upgrade", n.onceServing(moderators.ListStaff))
 	news := &announcements.Service{Rows: n.store, Admins: moderators, Users: accounts, Now: n.deps.Now, IsCustomEmoji: n.emoji.Has}
 	n.parts.add("the events of announcements", until(news.Run))
 	scheduler := n.startOwnJobs(broker, postService, archives, moderators)
-	hooks, pushes := n.startDelivery(metrics, broker, accounts, content{inbox, postService, signer}, previewService.Kind())
+	hooks, pushes := n.startDelivery(metrics, broker, accounts, content{inbox, postService, signer, moderators}, previewService.Kind())
 	feed, err := n.startChanges(metrics)
 	if err != nil {
 		return err
@@ -253,7 +252,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
 			PublicAddresses: n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0,
 		},
-		Closed: n.whyClosed, Revoked: n.isRevoked,
+		Closed: n.whyClosed, Refuses: rules.RefusesClient, Revoked: n.isRevoked,
 		Visitors: rules, Log: n.log, Tracer: n.tracer, Metrics: metrics,
 	})
 	if err != nil {

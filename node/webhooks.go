@@ -7,14 +7,16 @@ import (
 	"grapevine/services/content/media"
 	"grapevine/services/content/posts"
 	"grapevine/services/feeds/notify"
+	"grapevine/services/moderation"
 	"grapevine/services/social"
 )
 
 // content implements webhooks.Content. Webhook bodies use the JSON of /v1.
 type content struct {
-	inbox  *notify.Service
-	posts  *posts.Service
-	signer *media.Signer
+	inbox      *notify.Service
+	posts      *posts.Service
+	signer     *media.Signer
+	moderators *moderation.Service
 }
 
 // Notifications implements webhooks.Content.
@@ -35,6 +37,14 @@ func (c content) Public(ctx context.Context, user string, ids []string) ([]json.
 // Select implements webhooks.Content.
 func (c content) Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
 	return c.signed(encodeEach(c.posts.Select(ctx, viewer, ids, f)))
+}
+
+// Cases implements webhooks.Content.
+func (c content) Cases(ctx context.Context, who social.Identity, event string, ids []string) ([]json.RawMessage, error) {
+	if event == social.ReportCreated {
+		return encodeEach(c.moderators.ReportsByID(ctx, who, ids))
+	}
+	return encodeEach(c.moderators.ActionsByID(ctx, who, ids))
 }
 
 // signed signs the media URLs in items, if they need it, because a webhook's receiver has no token.

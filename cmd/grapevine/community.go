@@ -23,6 +23,7 @@ type communityVerbs struct {
 	Allow      endRuleVerb    `cmd:"" help:"Remove a filter."`
 	Domains    domainVerbs    `cmd:"" help:"Suspend, limit and allow other servers."`
 	Blocklists blocklistVerbs `cmd:"" help:"Subscribe to block lists, and review their changes."`
+	SignUps    signUpVerbs    `cmd:"" help:"Block mailboxes, mail domains and networks, or allow only some mail domains."`
 	Relays     relayVerbs     `cmd:"" help:"Exchange public posts with many servers through relays."`
 	Invite     inviteVerb     `cmd:"" help:"Create an invitation and print its link."`
 	Uninvite   endRuleVerb    `cmd:"" help:"Revoke an invitation."`
@@ -69,6 +70,10 @@ func ruleRows(s social.Settings) *rows {
 	t.add("sign-up", s.SignUp, "-")
 	t.add("members-only", s.MembersOnly, "-")
 	t.add("restrict-moderators", s.RestrictModerators, "-")
+	t.add("require-email", s.RequireEmail, "-")
+	t.add("proof-of-work", s.ProofOfWork, "-")
+	t.add("ip-days", s.IPDays, "-")
+	t.add("approval-when-unattended", s.ApprovalWhenUnattended, "-")
 	t.add("federation", cmp.Or(s.Federation, social.FederationOff), "-")
 	if s.FederationDomain != "" {
 		t.add("federation-domain", s.FederationDomain, "-")
@@ -90,7 +95,11 @@ type setRulesVerb struct {
 	NewcomerDays  *int                   `placeholder:"N" help:"An account is new until its first post is this many days old; 0 turns the restrictions off."`
 	NewcomerPosts *int                   `placeholder:"N" help:"How many posts a new account can make in 24 hours."`
 
-	RestrictModerators *bool `negatable:"" help:"Let only admins reset passwords and delete accounts."`
+	RestrictModerators     *bool `negatable:"" help:"Let only admins reset passwords and delete accounts."`
+	RequireEmail           *bool `negatable:"" help:"Make new accounts confirm an email address. Set up email first."`
+	ProofOfWork            *bool `negatable:"" help:"Require a proof of work to sign up. Apps then send people to the web app."`
+	IPDays                 *int  `name:"ip-days" placeholder:"N" help:"Keep the IP addresses of sign-ups and logins for this many days; 0 stores none."`
+	ApprovalWhenUnattended *bool `negatable:"" help:"Change open sign-up to approval once no moderator has been seen for a week."`
 }
 
 // Help implements kong.HelpProvider.
@@ -116,6 +125,7 @@ func (v *setRulesVerb) Run(c *console) error {
 		patch := social.SettingsPatch{
 			SignUp: v.SignUp, MembersOnly: v.MembersOnly, NewcomerDays: v.NewcomerDays, NewcomerPosts: v.NewcomerPosts,
 			Federation: v.Federation, SignedFetches: v.SignedFetches, RemoteDays: v.RemoteDays, RestrictModerators: v.RestrictModerators,
+			RequireEmail: v.RequireEmail, ProofOfWork: v.ProofOfWork, IPDays: v.IPDays, ApprovalWhenUnattended: v.ApprovalWhenUnattended,
 		}
 		s, err := as.ChangeSettings(c.ctx, patch)
 		if err != nil {

@@ -204,7 +204,12 @@ func TestTheModeratorsCommandsWorkAsPrinted(t *testing.T) {
 	check(err)
 	report, err := as["ada"].Report(t.Context(), social.NewReport{Post: post.ID, Reason: "spam"})
 	check(err)
-	for _, command := range commandsOf(t, "moderating.md") {
+	check(os.WriteFile(filepath.Join(s.dir, "disposable.txt"), []byte("spam.example\n"), 0o600))
+	var commands []string
+	for _, page := range []string{"moderating.md", "community.md", "reports.md", "sign-ups.md", "other-servers.md"} {
+		commands = append(commands, commandsOf(t, page)...)
+	}
+	for _, command := range commands {
 		s.run(strings.NewReplacer("/var/lib/grapevine", "node", "DIR", "node", " ID ", " "+report.ID+" ").Replace(command))
 	}
 }

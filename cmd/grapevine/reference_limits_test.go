@@ -38,7 +38,7 @@ var limitName = regexp.MustCompile(`^(Max|Min)[A-Z]`)
 // comment begins with "Limits".
 func writeLimits(t *testing.T, page *markdown) {
 	page.paragraph("These are fixed, and named as in the source. Others are [settings](settings.md). `/docs` on any node has the limits of each\n" +
-		"parameter. See also the limits on [wrong passwords](../moderating.md#login-rate-limits) and [other servers](../federation.md#limits).")
+		"parameter. See also the limits on [wrong passwords](../sign-ups.md#login-rate-limits) and [other servers](../federation.md#limits).")
 	source := sourceImporter{token.NewFileSet(), importer.Default(), map[string]*types.Package{}, map[string][]*ast.File{}}
 	var section, intro string
 	for _, p := range limitPackages {

@@ -3,9 +3,12 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"unicode"
+
+	"github.com/alecthomas/kong"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
@@ -16,6 +19,10 @@ type reportVerbs struct {
 	List    reportsVerb `cmd:"" default:"withargs" help:"List reports, appeals, held posts and pending sign-ups, newest first."`
 	Resolve resolveVerb `cmd:"" help:"Resolve reports with an action, or assign them."`
 	Post    postVerb    `cmd:"" help:"Act on a post, whether or not it was reported."`
+	Message postVerb    `cmd:"" help:"Remove a message in a channel."`
+	Channel postVerb    `cmd:"" help:"Remove the title of a private channel."`
+	Object  postVerb    `cmd:"" help:"Remove or purge a public file in a bucket."`
+	Profile postVerb    `cmd:"" help:"Remove or purge the texts and pictures of a profile."`
 	Log     logVerb     `cmd:"" help:"List the audit log, newest first."`
 }
 
@@ -84,6 +91,9 @@ func (v *reportsVerb) Run(c *console) error {
 		t := head("id", "since", "kind", "account", "reason", "text")
 		for _, r := range all {
 			kind := map[string]string{social.ReportHeld: "held post", social.ReportSignUp: "sign-up"}[r.Kind]
+			if r.Profile {
+				r.Text = cmp.Or(r.Comment, r.Text)
+			}
 			t.add(r.ID, minute(r.CreatedAt), cmp.Or(kind, r.Kind), "@"+r.Username, oneLine(reasonOf(r), maxWorded), excerpt(cmp.Or(r.Text, r.Comment)))
 		}
 		return c.show(all, t)
@@ -107,14 +117,16 @@ func reasonOf(r social.Report) string {
 type resolveVerb struct {
 	staff       `embed:""`
 	ID          string     `arg:"" help:"The id of the report, from grapevine report, or up to 100 with commas between them."`
-	Action      social.Act `arg:"" enum:"dismiss,approve,warn,remove,mark_sensitive,silence,suspend,restore,delete,assign,unassign,reopen" help:"One of ${enum}."`
+	Action      social.Act `arg:"" enum:"dismiss,approve,warn,remove,mark_sensitive,silence,suspend,restore,delete,assign,unassign,reopen,purge,disable,sensitive" help:"One of ${enum}."`
 	Assignee    string     `placeholder:"ACCOUNT" help:"With assign: the moderator who takes the report on. By default, you."`
+	Profile     bool       `help:"With remove and purge: apply it to the profile of the reported account."`
+	lasting     `embed:""`
 	actionFlags `embed:""`
 }
 
 // Help implements kong.HelpProvider.
 func (resolveVerb) Help() string {
-	return `remove and mark_sensitive apply to the reported post; silence, suspend, restore and delete to the account.
+	return `remove, purge and mark_sensitive apply to what was reported, and most others to the account.
 For an appeal, restore undoes only the appealed action.
 silence and suspend also resolve all other users' reports about the account, and remove those about the post.
 
@@ -122,15 +134,18 @@ silence and suspend also resolve all other users' reports about the account, and
 }
 
 func (v *resolveVerb) Run(c *console) error {
-	n := social.NewAction{Action: v.Action, Report: v.ID, Reason: v.Reason}
+	n := social.NewAction{Action: v.Action, Report: v.ID, Reason: v.Reason, EndsAt: v.end(), Item: social.Item{Profile: v.Profile}}
 	if v.Assignee != "" {
 		n.Assignee = accountRef(v.Assignee)
 	}
 	if !strings.Contains(v.ID, ",") {
 		return v.moderate(c, v.destructive, n)
 	}
+	if v.Profile {
+		return usage{errors.New("--profile takes one report at a time")}
+	}
 	return v.confirmed(c, v.destructive, n, func(as *client.Client) error {
-		out, err := as.ModerateReports(c.ctx, social.NewBulkAction{Action: n.Action, Reports: strings.Split(v.ID, ","), Reason: n.Reason, Assignee: n.Assignee})
+		out, err := as.ModerateReports(c.ctx, social.NewBulkAction{Action: n.Action, Reports: strings.Split(v.ID, ","), Reason: n.Reason, Assignee: n.Assignee, EndsAt: n.EndsAt})
 		if err != nil {
 			return err
 		}
@@ -157,20 +172,35 @@ func showResults(c *console, all []client.ReportResult) error {
 
 type postVerb struct {
 	staff       `embed:""`
-	ID          string     `arg:"" help:"The ID of the post."`
-	Action      social.Act `arg:"" enum:"remove,mark_sensitive,restore" help:"One of ${enum}."`
+	ID          string     `arg:"" help:"The ID of the post or message, the name of the channel, BUCKET/KEY, or the account."`
+	Action      social.Act `arg:"" enum:"remove,mark_sensitive,restore,purge" help:"One of ${enum}."`
+	Media       string     `placeholder:"ID" help:"With purge: destroy only this one of its files."`
 	actionFlags `embed:""`
 }
 
 // Help implements kong.HelpProvider.
 func (postVerb) Help() string {
-	return `restore undoes mark_sensitive. A removed post cannot be restored.
+	return `restore undoes mark_sensitive. What is removed comes back only if its appeal is granted.
+purge also destroys its files on every node, refuses them from then on, and names the backups that hold them.
 
   grapevine report post 01JCQ0M3E7ZK6V8B2N5Y4T9XWD remove --reason "spam" --secret-file secret`
 }
 
-func (v *postVerb) Run(c *console) error {
-	return v.moderate(c, v.destructive, social.NewAction{Action: v.Action, Post: v.ID, Reason: v.Reason})
+func (v *postVerb) Run(c *console, called *kong.Context) error {
+	n := social.NewAction{Action: v.Action, Reason: v.Reason, Media: v.Media}
+	switch called.Selected().Name {
+	case "post":
+		n.Post = v.ID
+	case "message":
+		n.Message = v.ID
+	case "channel":
+		n.Channel = v.ID
+	case "object":
+		n.Object = v.ID
+	default:
+		n.User, n.Profile = accountRef(v.ID), true
+	}
+	return v.moderate(c, v.destructive, n)
 }
 
 type logVerb struct {

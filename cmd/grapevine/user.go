@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/alecthomas/kong"
 
@@ -50,6 +52,9 @@ func (s staff) moderate(c *console, d destructive, n social.NewAction) error {
 		if err != nil {
 			return err
 		}
+		if a.Purged != nil {
+			return c.say(a, oneLine(a.Summary+": "+a.Details, math.MaxInt))
+		}
 		return c.show(a, logRows(a))
 	})
 }
@@ -63,8 +68,8 @@ func (s staff) confirmed(c *console, d destructive, n social.NewAction, act func
 			}
 		}
 		err := act(as)
-		if p, ok := errors.AsType[*client.Problem](err); ok && (p.Field == "reason" || p.Field == "assignee") {
-			return usage{errors.New("--" + p.Field + " " + strings.TrimPrefix(p.Detail, p.Field+" "))}
+		if p, ok := errors.AsType[*client.Problem](err); ok && (p.Field == "reason" || p.Field == "assignee" || p.Field == "only" || p.Field == "media" || p.Field == "ends_at") {
+			return usage{errors.New("--" + strings.Replace(p.Field, "ends_at", "days", 1) + " " + strings.TrimPrefix(p.Detail, p.Field+" "))}
 		}
 		return err
 	})
@@ -73,6 +78,9 @@ func (s staff) confirmed(c *console, d destructive, n social.NewAction, act func
 // describeLoss describes a destructive action. It returns "" for any other.
 func describeLoss(n social.NewAction) string {
 	account, post := "account "+n.User, "post "+n.Post
+	if n.Post == "" {
+		post = cmp.Or(n.Message, n.Object, n.Channel, "the profile of "+n.User)
+	}
 	if n.Report != "" {
 		account, post = "the account of report "+n.Report, "the post of report "+n.Report
 	}
@@ -83,6 +91,8 @@ func describeLoss(n social.NewAction) string {
 		return "suspend " + account + " and end its logins"
 	case social.ActRemove:
 		return "delete " + post + " for good"
+	case social.ActPurge:
+		return "delete " + post + ", and destroy its files and all their copies for good"
 	case social.ActDismiss:
 		return "dismiss report " + n.Report + " and discard any post that it holds"
 	}
@@ -91,18 +101,22 @@ func describeLoss(n social.NewAction) string {
 
 // userVerbs list accounts, and act on one.
 type userVerbs struct {
-	List    listUsersVerb `cmd:"" help:"List or search all accounts, newest first."`
-	Show    showUserVerb  `cmd:"" help:"Show an account's role and standing."`
-	History historyVerb   `cmd:"" help:"List the actions on an account, newest first."`
-	Notes   notesVerbs    `cmd:"" help:"List, add or remove the moderators' notes on an account."`
-	Role    roleVerb      `cmd:"" help:"Make an account an admin, a moderator or a member."`
-	Reset   resetVerb     `cmd:"" help:"Print a password reset code."`
-	Warn    actionVerb    `cmd:"" help:"Send it a warning."`
-	Silence actionVerb    `cmd:"" help:"Show its activity only to its followers."`
-	Suspend actionVerb    `cmd:"" help:"Log it out and hide all its content."`
-	Restore actionVerb    `cmd:"" help:"Undo a silence or suspension."`
-	Approve actionVerb    `cmd:"" help:"Approve its sign-up."`
-	Delete  actionVerb    `cmd:"" help:"Delete it permanently."`
+	List      listUsersVerb  `cmd:"" help:"List or search all accounts, newest first."`
+	Show      showUserVerb   `cmd:"" help:"Show an account's role and standing."`
+	History   historyVerb    `cmd:"" help:"List the actions on an account, newest first."`
+	Notes     notesVerbs     `cmd:"" help:"List, add or remove the moderators' notes on an account."`
+	Links     linksVerb      `cmd:"" help:"Show the accounts that share its mailbox or an IP address."`
+	Export    exportUserVerb `cmd:"" help:"Write a suspended or disabled account to standard output, for its owner."`
+	Role      roleVerb       `cmd:"" help:"Make an account an admin, a moderator or a member."`
+	Reset     resetVerb      `cmd:"" help:"Print a password reset code."`
+	Warn      actionVerb     `cmd:"" help:"Send it a warning."`
+	Silence   actionVerb     `cmd:"" help:"Show its activity only to its followers."`
+	Suspend   actionVerb     `cmd:"" help:"Log it out and hide all its content."`
+	Disable   actionVerb     `cmd:"" help:"Keep it from being used, but leave it visible."`
+	Sensitive actionVerb     `cmd:"" help:"Show all its media as sensitive."`
+	Restore   actionVerb     `cmd:"" help:"Undo silence, suspend, disable and sensitive."`
+	Approve   actionVerb     `cmd:"" help:"Approve its sign-up."`
+	Delete    actionVerb     `cmd:"" help:"Delete it permanently."`
 }
 
 // subject has the argument that names an account.
@@ -136,8 +150,16 @@ func userRows(all ...social.User) *rows {
 	t := head("account", "role", "standing", "since", "id", "name")
 	for _, u := range all {
 		standing := cmp.Or(u.Standing, "good")
-		if standing == social.Pending {
+		switch {
+		case standing == social.Suspended:
+		case u.Unconfirmed:
+			standing = "unconfirmed"
+		case standing == social.Pending:
 			standing = "awaiting approval"
+		case u.Disabled:
+			standing = "disabled"
+		case u.Sensitive && u.Standing == "":
+			standing = "sensitive"
 		}
 		t.add("@"+u.Username, cmp.Or(u.Role, social.RoleMember), standing, minute(u.CreatedAt), u.ID, excerpt(u.DisplayName))
 	}
@@ -147,7 +169,7 @@ func userRows(all ...social.User) *rows {
 type listUsersVerb struct {
 	staff  `embed:""`
 	Name   string       `arg:"" optional:"" help:"A part of the username or the display name."`
-	State  *string      `enum:"active,pending,silenced,suspended" placeholder:"STATE" help:"List only those in this state: ${enum}."`
+	State  *string      `enum:"active,pending,silenced,suspended,disabled,sensitive" placeholder:"STATE" help:"List only those in this state: ${enum}."`
 	Role   *social.Role `enum:"admin,moderator,member" placeholder:"ROLE" help:"List only those with this role: ${enum}."`
 	Remote bool         `help:"List accounts of other servers instead of members."`
 	Limit  int          `default:"100" help:"Maximum number of accounts to list. (${default})"`
@@ -239,10 +261,24 @@ type actionFlags struct {
 	Reason      string `placeholder:"TEXT" help:"The reason, which is shown to the user. Optional only for restore, approve and dismiss."`
 }
 
+// lasting has the flag of something that can have an end.
+type lasting struct {
+	Days float64 `placeholder:"N" help:"End it automatically after this many days."`
+}
+
+func (l lasting) end() time.Time {
+	if l.Days == 0 {
+		return time.Time{}
+	}
+	return time.Now().Add(time.Duration(l.Days * float64(24*time.Hour))).Truncate(time.Second)
+}
+
 // actionVerb performs the moderation action that has the name of the verb.
 type actionVerb struct {
 	subject     `embed:""`
 	actionFlags `embed:""`
+	lasting     `embed:""`
+	Only        social.Act `placeholder:"ACTION" help:"With restore: undo only silence, suspend, disable or sensitive."`
 }
 
 // Help implements kong.HelpProvider.
@@ -255,5 +291,20 @@ without one, the operator.
 }
 
 func (v *actionVerb) Run(c *console, called *kong.Context) error {
-	return v.moderate(c, v.destructive, social.NewAction{Action: social.Act(called.Selected().Name), User: v.ref(), Reason: v.Reason})
+	return v.moderate(c, v.destructive, social.NewAction{Action: social.Act(called.Selected().Name), User: v.ref(), Reason: v.Reason, EndsAt: v.end(), Only: v.Only})
+}
+
+type exportUserVerb struct {
+	subject `embed:""`
+}
+
+// Help implements kong.HelpProvider.
+func (exportUserVerb) Help() string {
+	return `Only the operator can, and it is logged. The file has direct posts too, so verify who asks for it.
+
+  grapevine user export @ada --secret-file secret`
+}
+
+func (v *exportUserVerb) Run(c *console) error {
+	return v.do(c, func(as *client.Client) error { return as.ExportForOwner(c.ctx, v.ref(), c.out) })
 }

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -47,6 +48,11 @@ func upload[T any](ctx context.Context, c *Client, method, path string, r io.Rea
 // download writes the body of a reply to w. The what argument names the download in errors.
 func (c *Client) download(ctx context.Context, path, what string, w io.Writer) error {
 	resp, err := c.stream(ctx, http.MethodGet, path, nil)
+	return copyReply(w, what, resp, err)
+}
+
+// copyReply copies the result of stream to w.
+func copyReply(w io.Writer, what string, resp *http.Response, err error) error {
 	if err != nil {
 		return err
 	}
@@ -65,7 +71,7 @@ func (c *Client) stream(ctx context.Context, method, path string, body io.Reader
 	}
 	if body != nil {
 		req.Body = io.NopCloser(body)
-		req.Header.Set("Content-Type", "application/octet-stream")
+		req.Header.Set("Content-Type", cmp.Or(req.Header.Get("Content-Type"), "application/octet-stream"))
 	}
 	resp, err := c.withoutTimeout().Do(req)
 	if err != nil {

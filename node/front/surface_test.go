@@ -235,6 +235,8 @@ func (f *surface) named(name string) string {
 		return "en"
 	case "timeline":
 		return "home"
+	case "rules":
+		return "networks"
 	case "zone":
 		return "Europe/Paris"
 	}

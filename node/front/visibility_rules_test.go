@@ -103,7 +103,12 @@ var rules = map[string]rule{
 	"ask-for-reset": {body: `{"username":"{me}"}`}, "reset-password": {body: `{"new_password":"a long password"}`},
 	"enrol-two-factor": {user: others, body: `{"password":"x"}`}, "enable-two-factor": {user: others, body: `{"code":"1"}`}, "disable-two-factor": {user: others, body: `{"password":"x"}`},
 
-	"report": {id: "hidden", body: `{"post":"{id}","reason":"spam"}`}, "appeal": {id: "list-ada", body: `{"action":"{id}","text":"x"}`},
+	"set-reply-policy": {id: "hidden", body: `{"reply_policy":"mentioned"}`}, "hide-reply": {id: "hidden"}, "unhide-reply": {id: "hidden"},
+	"get-auto-delete": {}, "set-auto-delete": {body: `{"days":0}`}, "get-account-links": {}, "export-for-owner": {},
+	"export-suspended": {body: `{"username":"{me}","password":"a guess"}`}, "delete-suspended": {body: `{"username":"{me}","password":"a guess"}`},
+	"list-sign-up-rules": {}, "add-sign-up-rule": {body: `{"value":"x"}`}, "remove-sign-up-rule": {id: "list-ada"}, "import-sign-up-rules": {body: "x"},
+	"get-sign-up-challenge": {queries: []string{"?username=ada"}, aggregates: true},
+	"report":                {id: "unreportable", body: `{"post":"{id}","reason":"spam"}`}, "appeal": {id: "list-ada", body: `{"action":"{id}","text":"x"}`},
 	"moderate": {id: "hidden", body: `{"post":"{id}","action":"remove","reason":"spam"}`}, "list-reports": {}, "list-actions": {}, "inspect-users": {}, "inspect-user": {}, "inspect-posts": {},
 	"moderate-reports": {id: "hidden", body: `{"reports":["{id}"],"action":"dismiss"}`}, "list-staff": {}, "list-user-reports": {}, "list-user-actions": {},
 	"list-moderation-notes": {}, "add-moderation-note": {user: "deleted", body: `{"text":"x"}`}, "remove-moderation-note": {user: "deleted", id: "list-ada"},
@@ -195,7 +200,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"access_key", []string{"a-guess"}}, {"access", []string{"webhook~a-guess"}}, {"node", []string{"node-a"}},
 		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}}, {"timeline", []string{"home"}},
 		{"quote", ids[:min(1, len(ids))]},
-		{"shortcode", []string{"tea"}}, {"domain", []string{"not_a_domain"}},
+		{"rules", []string{"mailboxes"}}, {"shortcode", []string{"tea"}}, {"domain", []string{"not_a_domain"}},
 	} {
 		all = fill(all, "{"+p.name+"}", p.values)
 	}
@@ -264,6 +269,10 @@ func (v *viewing) things(which string) []string {
 		isPost := slices.ContainsFunc(v.notes, func(n *worldPost) bool { return n.name == name && (which == "posts" || !v.shows(n, v.viewer)) })
 		switch which {
 		case name:
+		case "unreportable":
+			if !isPost || v.postNamed(name).isReportableBy(v.viewer) {
+				continue
+			}
 		case "posts", "hidden":
 			if !isPost {
 				continue

@@ -69,6 +69,11 @@ func (v *viewing) checkVisible() {
 			v.report("get-post", "%s is answered with %d, want %d", n.name, got, want)
 		}
 	}
+	if root := "/v1/posts/" + v.ids["ada-public"]; v.shows(v.postNamed("ada-public"), v.viewer) {
+		if isShown := slices.Contains(v.posts(root+"/thread"), "stranger-to-public"); isShown != (v.viewer == "ada") {
+			v.report("get-thread", "the reply that ada hides is shown: %t", isShown)
+		}
+	}
 	for _, list := range postLists {
 		if list.accounts && v.viewer == simcluster.Visitor {
 			continue

@@ -66,6 +66,11 @@ func (n *worldPost) isFor(to string) bool {
 	return true
 }
 
+// isReportableBy reports whether a viewer can report a post even across a block.
+func (n *worldPost) isReportableBy(viewer string) bool {
+	return !n.deleted && n.repostOf == "" && (n.to.Open() || (n.named || n.to == social.Direct) && slices.Contains(n.mentions, viewer))
+}
+
 // world is a node with the users and their actions. A viewer's world omits everything that this
 // viewer may not know.
 type world struct {
@@ -381,6 +386,10 @@ func (w *world) postAndReact() {
 		n.text += " and a common correction for @stranger #late" // who is not a recipient of the direct posts
 		w.on(post, n.by, "PATCH", "", map[string]string{"text": n.text})
 	}
+	w.on("stranger-to-public", "ada", "PUT", "/hidden", nil)
+	w.on("ada-public", "ada", "PUT", "/reply-policy", social.NewReplyPolicy{ReplyPolicy: social.ReplyFollowers})
+	w.does(among("ada"), "ada", "PUT", "/v1/auto-delete", social.AutoDelete{Days: 30})
+	w.does(among(), "blocker", "POST", "/v1/reports", map[string]string{"post": w.ids["ada-public"], "reason": "rude"})
 	w.on("ada-public", "ada", "PUT", "/pin", nil)
 	w.on("ada-followers", "ada", "PUT", "/pin", nil)
 	w.does(among("follower"), "follower", "PUT", "/v1/posts/"+w.ids["ada-public"]+"/bookmark", nil)

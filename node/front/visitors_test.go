@@ -34,7 +34,7 @@ import (
 // openOperations are all that a members-only community serves without an account.
 var openOperations = []string{
 	"GET /v1/community", "GET /v1/community/terms", "GET /v1/community/privacy-policy", "GET /v1/moderation/settings",
-	"POST /v1/users", "POST /v1/sessions", "POST /v1/appeals",
+	"POST /v1/users", "POST /v1/sessions", "POST /v1/appeals", "GET /v1/sign-up-challenge", "POST /v1/suspended/export", "POST /v1/suspended/delete",
 	"POST /v1/password-resets", "POST /v1/password-resets/{code}", "POST /v1/email-confirmations/{code}",
 	"GET /healthz", "GET /readyz", "GET /metrics", "GET /docs", "GET /openapi.json",
 }

@@ -106,16 +106,20 @@ func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
 			return
 		}
 		restorePlus(r.URL, op.Parameters)
-		err := h(x)
-		switch {
-		case err == nil:
-		case x.Status() != 0:
-			a.Log.Warn("stream interrupted", "request", x.ID(), "path", op.Path, "error", err)
-			panic(http.ErrAbortHandler) // aborting the connection shows the client that the reply is incomplete
-		default:
-			x.Fail(err)
-		}
+		a.endStream(x, h(x))
 	})
+}
+
+// endStream handles the result of writing a reply.
+func (a *api) endStream(x *exchange, err error) {
+	switch {
+	case err == nil:
+	case x.Status() != 0:
+		a.Log.Warn("stream interrupted", "request", x.ID(), "path", x.Route(), "error", err)
+		panic(http.ErrAbortHandler) // aborting the connection shows the client that the reply is incomplete
+	default:
+		x.Fail(err)
+	}
 }
 
 func (a *api) backup(x *exchange) error {

@@ -38,7 +38,7 @@ func TestDocsWorkOfflineWithIncrementalSearch(t *testing.T) {
 	defer server.Close()
 	shown := func(page string) (ids []string) {
 		for _, article := range regexp.MustCompile(`<article id="([^"]*)"[^>]*>`).FindAllStringSubmatch(page, -1) {
-			if !strings.Contains(article[0], "hidden") && !strings.HasPrefix(article[1], "schema-") {
+			if !strings.Contains(article[0], ` hidden=`) && !strings.HasPrefix(article[1], "schema-") {
 				ids = append(ids, article[1])
 			}
 		}

@@ -81,13 +81,18 @@ func (a *api) blocklistRoutes() {
 
 	load := moderationOp("import-blocklist", http.MethodPost, "blocklist", "Add the rules in a CSV file of domain blocks (admins)")
 	load.Description = "It takes Mastodon's export, with any separator, or one domain on each line, which are then suspended. A domain that has a rule keeps it."
-	load.DefaultStatus = http.StatusOK
 	load.Parameters = []*huma.Param{{Name: "dry_run", In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean}, Description: "Change nothing, and say what would be done."}}
+	a.stream(accountOrOperator, a.importBlocklist, takesList[social.ImportedDomainRules](a, load))
+}
+
+// takesList documents the request and the reply of importList.
+func takesList[T any](a *api, load huma.Operation) huma.Operation {
+	load.DefaultStatus = http.StatusOK
 	load.RequestBody = &huma.RequestBody{Required: true, Description: "The file, of up to 4 MiB.", Content: map[string]*huma.MediaType{csvType: {}}}
 	load.Responses = map[string]*huma.Response{"200": {Description: "What was added, and the rows that failed.", Content: map[string]*huma.MediaType{
-		"application/json": {Schema: a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.ImportedDomainRules](), true, "")},
+		"application/json": {Schema: a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[T](), true, "")},
 	}}}
-	a.stream(accountOrOperator, a.importBlocklist, load)
+	return load
 }
 
 func (a *api) importBlocklist(x *exchange) error {
@@ -96,9 +101,16 @@ func (a *api) importBlocklist(x *exchange) error {
 	if err != nil && query.Has("dry_run") {
 		return social.InvalidField("dry_run", "must be true or false")
 	}
-	var done social.ImportedDomainRules
-	err = x.Upload(sheet.MaxBytes, func(body io.Reader) (err error) {
-		done, err = a.Moderation.ImportDomainRules(context.WithoutCancel(x.r.Context()), x.who, body, dryRun)
+	return importList(x, func(ctx context.Context, file io.Reader) (social.ImportedDomainRules, error) {
+		return a.Moderation.ImportDomainRules(ctx, x.who, file, dryRun)
+	})
+}
+
+// importList passes an uploaded list to add, and replies with the result.
+func importList[T any](x *exchange, add func(context.Context, io.Reader) (T, error)) error {
+	var done T
+	err := x.Upload(sheet.MaxBytes, func(body io.Reader) (err error) {
+		done, err = add(context.WithoutCancel(x.r.Context()), body)
 		return err
 	})
 	if err != nil {

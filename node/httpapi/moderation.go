@@ -18,6 +18,9 @@ type Moderation interface {
 	TrendModeration
 	DomainModeration
 	BlocklistSubscriptions
+	SignUpRules
+	// ForExport returns the context and identity with which the operator exports a suspended account.
+	ForExport(ctx context.Context, who social.Identity, ref string) (context.Context, social.Identity, error)
 
 	Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error)
 	Reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest) (social.Page[social.Report], store.Coverage, error)
@@ -65,7 +68,7 @@ func (a *api) reportRoutes() {
 	tags := []string{"moderation"}
 	register(a, account, huma.Operation{
 		OperationID: "report", Method: http.MethodPost, Path: "/v1/reports", Tags: tags, DefaultStatus: http.StatusCreated, Errors: []int{http.StatusNotFound},
-		Summary:     "Report a post or an account to the moderators",
+		Summary:     "Report an account, or anything that it has published, to the moderators",
 		Description: "The account is not told who reported it. If you already have an open report about the same thing, that report is returned.",
 	}, func(ctx context.Context, in *struct{ Body social.NewReport }) (*bodyReply[social.Report], error) {
 		return with(a.Publishing.Report(ctx, viewer(ctx), in.Body))
@@ -104,7 +107,7 @@ func (a *api) reportRoutes() {
 	register(a, accountOrOperator, members, func(ctx context.Context, in *struct {
 		Paging
 		Name   string `query:"q" maxLength:"321" doc:"A part of the username or the display name. The account with exactly this username comes first."`
-		State  string `query:"state" enum:"active,pending,silenced,suspended" doc:"active: neither pending nor suspended."`
+		State  string `query:"state" enum:"active,pending,silenced,suspended,disabled,sensitive" doc:"active: neither pending nor suspended."`
 		Role   string `query:"role" enum:"admin,moderator,member"`
 		Origin string `query:"origin" enum:"local,remote" default:"local" doc:"local: members. remote: accounts of other servers, in no useful order. An exact address in q finds one either way."`
 	}) (*gatheredReply[social.User], error) {

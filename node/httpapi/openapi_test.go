@@ -175,6 +175,11 @@ var bodies = map[string]any{
 	"set-account-note":             social.AccountNote{Text: "kind"},
 	"create-channel":               client.NewChannel{Title: "family"},
 	"report":                       social.NewReport{Post: postID, Reason: "spam"},
+	"set-reply-policy":             social.NewReplyPolicy{ReplyPolicy: social.ReplyFollowers},
+	"set-auto-delete":              social.AutoDelete{Days: 30},
+	"add-sign-up-rule":             social.NewSignUpRule{Value: "192.0.2.0/24"},
+	"export-suspended":             social.Credentials{Username: "alice", Password: "correct horse"},
+	"delete-suspended":             social.Credentials{Username: "alice", Password: "correct horse"},
 	"appeal":                       client.Appeal{Action: postID, Text: "it was a joke"},
 	"moderate-reports":             social.NewBulkAction{Action: social.ActDismiss, Reports: []string{postID}},
 	"add-moderation-note":          social.NewModerationNote{Text: "x"},
@@ -232,8 +237,10 @@ func TestEveryDocumentedRouteAnswersAsDocumented(t *testing.T) {
 		w.refs = nil
 		if op.OperationID == "set-marker" {
 			ref = "home"
+		} else if strings.Contains(op.path, "{rules}") {
+			ref = "networks"
 		}
-		r := httptest.NewRequest(op.Method, target(op.path, ref)+"?key=k&partitions=1&partition=1&channels=public&url=x&q=x", bytes.NewReader(body))
+		r := httptest.NewRequest(op.Method, target(op.path, ref)+"?key=k&partitions=1&partition=1&channels=public&url=x&q=x&username=x", bytes.NewReader(body))
 		op.authorize(r)
 		rec := httptest.NewRecorder()
 		a.ServeHTTP(rec, r)

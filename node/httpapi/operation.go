@@ -231,7 +231,7 @@ func usualErrors(op *huma.Operation, need access, hasBody bool) []int {
 // isWrite reports whether an operation must change rows to succeed. Logging in and renewing a token
 // need not: a token, like a password reset code, is verified by its signature alone.
 func isWrite(op *huma.Operation) bool {
-	return op.Method != http.MethodGet && op.OperationID != "log-in" && op.OperationID != "renew-session" && op.OperationID != "ask-for-reset"
+	return op.Method != http.MethodGet && !slices.Contains([]string{"log-in", "renew-session", "ask-for-reset", "export-suspended"}, op.OperationID)
 }
 
 // isPosting reports whether an operation counts as a post of its account.

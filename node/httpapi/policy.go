@@ -20,7 +20,7 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	p := gateway.Policy{
 		Exempt:   isProbe(path) || isConsole(path),
 		Stream:   isLive(path),
-		Slow:     checksPassword(r) || isUpload(r) || strings.HasSuffix(path, "/export") || isPreview(path) || asksOtherServers(path) || isContent(path) || path == bulkActionsPath || path == backupListPath,
+		Slow:     checksPassword(r) || isUpload(r) || strings.HasSuffix(path, "/export") || isPreview(path) || asksOtherServers(path) || isContent(path) || path == bulkActionsPath || path == "/v1/moderation/actions" || path == backupListPath,
 		Compress: !isLive(path) && !isContent(path),
 		LogPath:  loggedPath(r),
 	}
@@ -84,7 +84,7 @@ func isProbe(path string) bool {
 // own limit.
 func checksPassword(r *http.Request) bool {
 	switch r.Method + " " + r.URL.Path {
-	case "POST /v1/users", "POST /v1/sessions", "POST /v1/appeals":
+	case "POST /v1/users", "POST /v1/sessions", "POST /v1/appeals", "POST /v1/suspended/export", "POST /v1/suspended/delete":
 		return true
 	}
 	switch r.Method + " " + path.Base(r.URL.Path) {
@@ -101,5 +101,5 @@ func asksOtherServers(path string) bool {
 
 // isUpload reports whether a request's body has limits of its own.
 func isUpload(r *http.Request) bool {
-	return r.URL.Path == restorePath || r.URL.Path == bulkPath || r.URL.Path == takeoverPath || r.URL.Path == blocklistPath || isImport(r) || isMediaUpload(r)
+	return r.URL.Path == restorePath || r.URL.Path == bulkPath || r.URL.Path == takeoverPath || r.URL.Path == blocklistPath || isRuleImport(r) || isImport(r) || isMediaUpload(r)
 }

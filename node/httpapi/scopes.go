@@ -41,7 +41,7 @@ var scopeOperations = map[social.Scope]string{
 	"read:statuses": `get-post get-thread get-post-history list-quotes get-preview list-user-posts list-pins get-media-original get-media-preview get-media-video explain
 		home-timeline mentions-timeline public-timeline tag-timeline list-trending-tags list-conversations list-conversation-posts count-unread-conversations get-markers
 		list-trending-posts list-trending-links link-timeline`,
-	"write:statuses":      "create-post edit-post delete-post repost-post unrepost-post set-quote-policy revoke-quote vote set-marker",
+	"write:statuses":      "set-reply-policy hide-reply unhide-reply create-post edit-post delete-post repost-post unrepost-post set-quote-policy revoke-quote vote set-marker",
 	"write:media":         "upload-media get-media describe-media delete-media",
 	"write:conversations": "read-conversation hide-conversation",
 	"read:favourites":     "list-liked",
@@ -57,14 +57,15 @@ var scopeOperations = map[social.Scope]string{
 		set-notification-policy accept-notification-request dismiss-notification-request
 		publish create-channel delete-channel add-channel-member remove-channel-member`,
 
-	"admin:read":          "list-actions list-filters list-servers list-domain-rules get-domain-impact export-blocklist list-relays list-blocklist-subscriptions list-removed-trends list-all-announcements",
-	"admin:read:accounts": "inspect-users inspect-user inspect-posts list-staff list-user-actions list-moderation-notes",
+	"admin:read":          "list-actions list-sign-up-rules list-filters list-servers list-domain-rules get-domain-impact export-blocklist list-relays list-blocklist-subscriptions list-removed-trends list-all-announcements",
+	"admin:read:accounts": "inspect-users get-account-links inspect-user inspect-posts list-staff list-user-actions list-moderation-notes",
 	"admin:read:reports":  "list-reports count-reports list-user-reports",
-	"admin:write":         "moderate moderate-reports add-moderation-note remove-moderation-note remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule import-blocklist add-relay remove-relay subscribe-to-blocklist set-blocklist-mode preview-blocklist apply-blocklist unsubscribe-from-blocklist list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
+	"admin:write":         "moderate moderate-reports add-sign-up-rule remove-sign-up-rule import-sign-up-rules add-moderation-note remove-moderation-note remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule import-blocklist add-relay remove-relay subscribe-to-blocklist set-blocklist-mode preview-blocklist apply-blocklist unsubscribe-from-blocklist list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor
 		create-access-key list-access-keys revoke-access-key list-access enable-access
+		get-auto-delete set-auto-delete export-for-owner
 		export-user start-export load-export import-user start-import load-import-failures set-aliases move cancel-move
 		create-webhook list-webhooks get-webhook update-webhook delete-webhook rotate-webhook-secret test-webhook list-webhook-deliveries redeliver
 		add-job add-jobs get-job list-jobs retry-job delete-job lease-jobs complete-job fail-job snooze-job extend-job

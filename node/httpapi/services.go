@@ -114,6 +114,7 @@ type Posts interface {
 	Reposts(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Vote(ctx context.Context, who social.Identity, id string, choices []int) error
 	Quotes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[*social.Post], error)
+	AuthorControls
 	SetQuotePolicy(ctx context.Context, who social.Identity, id string, q social.QuotePolicy) error
 	RevokeQuote(ctx context.Context, who social.Identity, id, quote string) error
 	Bookmark(ctx context.Context, who social.Identity, id string) error

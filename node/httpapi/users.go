@@ -122,7 +122,7 @@ func (a *api) signUp(ctx context.Context, in *struct {
 	in.Body.Key, in.Body.Device = in.Key, deviceOf(ctx, in.Body.Device)
 	b := in.Body
 	s, err := a.Users.Create(ctx, social.NewUser{
-		Username: b.Username, Password: b.Password, DisplayName: b.DisplayName, Bio: b.Bio, Email: b.Email, Device: b.Device, Invite: b.Invite, Reason: b.Reason, Key: b.Key,
+		Username: b.Username, Password: b.Password, DisplayName: b.DisplayName, Bio: b.Bio, Email: b.Email, Device: b.Device, Invite: b.Invite, Reason: b.Reason, Proof: b.Proof, Key: b.Key,
 	})
 	if err != nil {
 		return nil, err

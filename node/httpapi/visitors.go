@@ -22,6 +22,9 @@ var openRoutes = map[string]bool{
 
 	"POST /v1/users":                       true,
 	"POST /v1/sessions":                    true,
+	"GET /v1/sign-up-challenge":            true,
+	"POST /v1/suspended/export":            true,
+	"POST /v1/suspended/delete":            true,
 	"POST /v1/appeals":                     true, // takes the password of a suspended account
 	"POST /v1/password-resets":             true,
 	"POST " + resetsPath + "{code}":        true,

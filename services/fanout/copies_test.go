@@ -84,6 +84,7 @@ var notImported = map[store.Family][]uint8{
 	schema.FamilyUser: {
 		schema.FieldUsername, schema.FieldSignedUp, schema.FieldRepostsPrivately, // of the account that imports
 		schema.FieldRole, schema.FieldSilenced, schema.FieldSuspended, schema.FieldPending, // given by others
+		schema.FieldDisabled, schema.FieldSensitized, schema.FieldUnconfirmed, schema.FieldHidesReplies,
 		schema.FieldAliases, schema.FieldMovedTo, // reported as omitted
 		schema.FieldOrigin, schema.FieldActor, schema.FieldJoined, schema.FieldDomainStanding, schema.FieldSuspendedThere, // of other servers
 		schema.FieldMarkup, schema.FieldTotals, schema.FieldGroup, schema.FieldSpelledName,
@@ -98,8 +99,8 @@ var notImported = map[store.Family][]uint8{
 	},
 	schema.FamilyEdit: {schema.FieldEditMentions, schema.FieldPollEnd, schema.FieldFederates, schema.FieldReplacedMarkup, schema.FieldEditTags}, // for fan-out and other servers
 	schema.FamilyFile: {
-		schema.FieldPlayback,                                                      // follows from the content
-		schema.FieldDue, schema.FieldReport, schema.FieldSource, schema.FieldCopy, // of files that are not the account's media
+		schema.FieldPlayback, schema.FieldHashes, // follows from the content
+		schema.FieldDue, schema.FieldReport, schema.FieldAction, schema.FieldSource, schema.FieldCopy, // of files that are not the account's media
 	},
 	schema.FamilyFollowing: {schema.FieldSince}, // the import follows anew
 	schema.FamilyLiked:     {schema.FieldSince, schema.FieldFederates},

@@ -111,10 +111,11 @@ func (w *fixture) populate(l *log) population {
 	w.follow(cyd, ann)
 	w.write(store.Mutation{Key: schema.Push(ann.User, notice.ID), Op: store.Put, Value: schema.Document(schema.PushRecord{})})
 	w.write(store.Mutation{Key: schema.PollEnded(ann.User, post), Op: store.Put, Value: schema.EncodeCause(schema.Cause{At: 1, By: ann.User})})
-	w.write(append(schema.FileReport(social.Report{ID: notice.ID, Kind: social.ReportComplaint, User: ann.User}), schema.ReachChanged(ann.User, schema.ReachLock))...)
+	w.write(append(schema.FileReport(social.Report{ID: notice.ID, Kind: social.ReportAppeal, User: ann.User}), schema.ReachChanged(ann.User, schema.ReachLock))...)
 	w.write(schema.Set(schema.User(ann.User), schema.Flag(schema.FieldSilenced, true), schema.Text(schema.FieldRole, string(social.RoleModerator))), schema.ReachChanged(ann.User, schema.ReachStanding))
 	for _, k := range []store.Key{
-		schema.Grant(ann.User, notice.ID),
+		schema.Grant(ann.User, notice.ID), schema.ActionEvidence(ann.User, notice.ID), schema.UsedIP(ann.User, "192.0.2.1"), schema.AutoDelete(ann.User),
+		schema.HiddenReply(ann.User, bobs),
 		schema.Alias(ann.User, "ann@example.org"), schema.Received(ann.User, "a like"), schema.SigningKey(ann.User),
 		schema.DomainBlock(ann.User, "far.example"), schema.CrossFollow(schema.Following(ann.User, bob.User), "far.example"),
 		schema.RemotePublic(post), schema.RemoteReader(post, bob.User), schema.PutPendingMention(post, "zed", nil).Key,
@@ -185,7 +186,7 @@ func (w *fixture) addDetailedPosts(p population) {
 	song, err := p.media.Upload(ctx, ann, strings.NewReader(wav+strings.Repeat("\x80", 264)), "a song")
 	w.must(err)
 	w.ok(p.media.Update(ctx, ann, song.ID, social.MediaChange{Focus: &social.Focus{X: 0.5}, Thumbnail: w.picture(p, "")}))
-	w.post(ann, social.NewPost{Media: []string{song.ID}, Visibility: social.Unlisted, Language: "en", QuotePolicy: social.QuoteNobody, LocalOnly: true})
+	w.post(ann, social.NewPost{Media: []string{song.ID}, Visibility: social.Unlisted, Language: "en", QuotePolicy: social.QuoteNobody, ReplyPolicy: social.ReplyMentioned, LocalOnly: true})
 
 	poll, early := &social.NewPoll{Options: []string{"a", "b"}, EndsAt: tomorrow}, w.picture(p, "early")
 	post := w.post(ann, social.NewPost{Text: "one", ContentWarning: "first", Poll: poll})
@@ -218,7 +219,7 @@ func (w *fixture) changeSettings(p population) {
 	w.must(p.media.SetPictureFrom(ctx, ann, u, "avatar", w.picture(p, "")))
 	w.write(schema.Set(schema.Credential(ann.User), schema.Text(schema.FieldEmail, "ann@example.org")))
 	w.ok(w.users.SetPostingDefaults(ctx, ann, ann.User, social.PostingDefaultsPatch{
-		Visibility: new(social.Unlisted), Language: new("de"), QuotePolicy: new(social.QuoteFollowers), Sensitive: on, LocalOnly: on,
+		Visibility: new(social.Unlisted), Language: new("de"), QuotePolicy: new(social.QuoteFollowers), ReplyPolicy: new(social.ReplyFollowers), Sensitive: on, LocalOnly: on,
 	}))
 	w.must(w.users.MuteWords(ctx, ann, ann.User, []string{"golf"}))
 	kept, words := &filters.Service{Rows: w.rows, Now: time.Now}, schema.MutedWordsFilter(ann.User)

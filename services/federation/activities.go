@@ -40,6 +40,8 @@ func handlerOf(kind string) func(inbound, context.Context) error {
 		return inbound.flag
 	case "Move":
 		return inbound.move
+	case "ReplyRequest":
+		return inbound.replyRequest
 	case "QuoteRequest":
 		return inbound.quoteRequest
 	}

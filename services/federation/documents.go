@@ -204,11 +204,14 @@ func (r Reader) item(ctx context.Context, p social.Post, asActivity bool) (doc, 
 	return wrap(note, 0), nil
 }
 
-// Approval returns the authorization to quote a member's post in another, for as long as that quotes it.
+// Approval returns the authorization to quote a member's post in another, for as long as that quotes it, or to reply to it.
 func (r Reader) Approval(ctx context.Context, id, quoteID string) (Document, error) {
 	quoted, _, err := r.readable(ctx, id)
 	if err != nil {
 		return Document{}, err
+	}
+	if reply, ok := strings.CutPrefix(quoteID, replyPrefix); ok {
+		return r.replyApproval(ctx, quoted, reply)
 	}
 	quote, err := r.posts.Inspect(ctx, quoteID)
 	if isRefusal(err) || err == nil && (quote.Quote != id || quote.LocalOnly) {

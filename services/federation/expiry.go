@@ -111,7 +111,7 @@ func (c community) isWanted(ctx context.Context, p social.Post, cutoff time.Time
 func (c community) accountRemoval(ctx context.Context, id string) (ms []store.Mutation, _ error) {
 	rows, err := c.rows.GetMany(ctx, []store.Key{schema.User(id), schema.Credential(id)})
 	if err != nil || !rows[0].Exists() || c.cfg.Now().Sub(schema.LastFetched(rows[0])) < c.Retention ||
-		schema.IsSet(rows[0], schema.FieldSuspended) || schema.IsSet(rows[0], schema.FieldSilenced) || schema.IsGone(rows[1]) {
+		schema.IsSet(rows[0], schema.FieldSuspended) || schema.IsSet(rows[0], schema.FieldSilenced) || schema.IsSet(rows[0], schema.FieldSensitized) || schema.IsGone(rows[1]) {
 		return nil, err
 	}
 	var ranges []store.Range

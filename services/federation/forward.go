@@ -62,7 +62,7 @@ func (in inbound) forward(ctx context.Context, p social.Post) error {
 	if in.activity.Original == nil || p.Author != in.actor.ID || !p.Visibility.Open() || !isDelete && in.actor.Standing == social.Silenced {
 		return nil
 	}
-	members, err := in.concerned(ctx, p)
+	members, err := in.concerned(ctx, p, isDelete)
 	if err != nil || len(members) == 0 {
 		return err
 	}
@@ -87,9 +87,13 @@ func (in inbound) forward(ctx context.Context, p social.Post) error {
 }
 
 // concerned returns the members whose followers may have a remote post: the one whom it answers, and those who have reposted
-// or quoted it.
-func (c community) concerned(ctx context.Context, p social.Post) (members []string, _ error) {
-	if p.ReplyTo != "" {
+// or quoted it. Of a detached reply, the first passes on only the deletion.
+func (c community) concerned(ctx context.Context, p social.Post, isDelete bool) (members []string, _ error) {
+	isDetached, err := c.posts.IsDetached(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	if p.ReplyTo != "" && (isDelete || !isDetached) {
 		parent, err := c.posts.Inspect(ctx, p.ReplyTo)
 		if unlessRefused(err) != nil {
 			return nil, err

@@ -129,11 +129,16 @@ func (c community) audienceOf(ctx context.Context, p social.Post, kind schema.Jo
 	if err != nil {
 		return audience{}, err
 	}
+	// A detached reply no longer goes to those who have it only because they follow its parent's author.
+	isDetached, err := c.posts.IsDetached(ctx, p)
+	if err != nil {
+		return audience{}, err
+	}
 	named := slices.Clone(addressees(p, parent))
 	if p.Visibility.Open() {
 		named = append(named, quoted.Author, group)
 	}
-	if kind == schema.SendPost || kind == schema.SendMentions { // later versions go to its readers
+	if !isDetached && (kind == schema.SendPost || kind == schema.SendMentions) { // later versions go to its readers
 		bystanders, err := c.bystanders(ctx, p, parent)
 		if named = append(named, bystanders...); err != nil {
 			return audience{}, err
@@ -154,7 +159,7 @@ func (c community) audienceOf(ctx context.Context, p social.Post, kind schema.Jo
 	if p.Visibility == social.Followers || p.Visibility.Open() && kind != schema.SendTally {
 		to.followersOf = []string{p.Author}
 	}
-	if p.Visibility.Open() && kind != schema.SendPost { // the reader of a private post may no longer be a follower
+	if p.Visibility.Open() && kind != schema.SendPost && !isDetached { // the reader of a private post may no longer be a follower
 		to.readersOf = p.ID
 	}
 	return to, c.addReaders(ctx, p.ID, to.accounts)

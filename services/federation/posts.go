@@ -63,6 +63,9 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 	if parentErr != nil && !isRefusal(parentErr) && !isUnreachable(parentErr) {
 		return r.Post, parentErr
 	}
+	if err := c.checkReplyPolicy(ctx, o, author, parent); err != nil {
+		return r.Post, err
+	}
 	quoted, revoked, err := c.quotedBy(ctx, o, r.Post, how.depth)
 	if err != nil {
 		return r.Post, err

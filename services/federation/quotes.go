@@ -73,34 +73,42 @@ func (c community) checkApproval(ctx context.Context, approval, quote string, qu
 
 // quoteRequest answers a request to quote a member's post. The member's quote policy decides.
 func (in inbound) quoteRequest(ctx context.Context) error {
-	quoted, err := in.knownPost(ctx, in.object.ID)
-	if err != nil || quoted.Origin != nil || !activitypub.SameOrigin(in.activity.Instrument.Ref(), in.actor.Origin.URI) {
+	if o := in.activity.Instrument; o != nil {
+		o.Quote.Of = in.object.ID
+	}
+	return in.answerRequest(ctx, "", func(p social.Post) string { return p.Quote })
+}
+
+// answerRequest stores the post that asks to quote or answer a member's, and accepts if it then refers to that.
+// prefix tells the URIs of the two kinds of authorization apart.
+func (in inbound) answerRequest(ctx context.Context, prefix string, refersTo func(social.Post) string) error {
+	target, err := in.knownPost(ctx, in.object.ID)
+	if err != nil || target.Origin != nil || !activitypub.SameOrigin(in.activity.Instrument.Ref(), in.actor.Origin.URI) {
 		return err
 	}
-	if _, err := in.posts.Subject(ctx, as(in.actor.ID), quoted.ID); err != nil {
+	if _, err := in.posts.Subject(ctx, as(in.actor.ID), target.ID); err != nil {
 		return err // even a Reject would show that the post exists
 	}
-	var quote social.Post
+	var p social.Post
 	if o := in.activity.Instrument; in.owns(o) {
-		o.Quote.Of = in.object.ID
-		quote, err = in.storePost(ctx, o, arrival{})
+		p, err = in.storePost(ctx, o, arrival{})
 	} else {
-		quote, _, err = in.refreshPost(ctx, o.ID, 0)
+		p, _, err = in.refreshPost(ctx, o.ID, 0)
 	}
 	if err == nil {
-		quote, err = in.posts.Inspect(ctx, quote.ID)
+		p, err = in.posts.Inspect(ctx, p.ID)
 	}
 	if unlessRefused(err) != nil {
 		return err
 	}
-	kind := decision(quote.Quote == quoted.ID && quote.Author == in.actor.ID)
-	answer := in.community.activity(kind, quoted.Author, fmt.Sprintf("%s/%s/%s", in.postURI(quoted.ID), pathOf(kind), social.RemoteID(in.activity.Instrument.ID)), doc{
-		"id": in.activity.ID, "type": "QuoteRequest", "actor": in.actor.Origin.URI, "object": in.object.ID, "instrument": in.activity.Instrument.ID,
+	kind := decision(err == nil && refersTo(p) == target.ID && p.Author == in.actor.ID)
+	answer := in.community.activity(kind, target.Author, fmt.Sprintf("%s/%s/%s", in.postURI(target.ID), pathOf(kind), social.RemoteID(in.activity.Instrument.ID)), doc{
+		"id": in.activity.ID, "type": in.activity.Type, "actor": in.actor.Origin.URI, "object": in.object.ID, "instrument": in.activity.Instrument.ID,
 	}, in.actor.Origin.URI)
 	if kind == "Accept" {
-		answer["result"] = in.approvalURI(quoted.ID, quote.ID)
+		answer["result"] = in.approvalURI(target.ID, prefix+p.ID)
 	}
-	return in.deliverTo(ctx, in.actor, quoted.Author, "quote "+in.activity.Instrument.ID, answer)
+	return in.deliverTo(ctx, in.actor, target.Author, prefix+"quote "+in.activity.Instrument.ID, answer)
 }
 
 // approvalOf returns the identifier under which a quote is listed by its authorization.

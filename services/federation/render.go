@@ -30,6 +30,7 @@ func encode(d doc) []byte {
 		"QuoteRequest": "https://w3id.org/fep/044f#QuoteRequest", "QuoteAuthorization": "https://w3id.org/fep/044f#QuoteAuthorization",
 		"quoteAuthorization": link("https://w3id.org/fep/044f#quoteAuthorization"),
 		"interactionPolicy":  link("gts:interactionPolicy"), "canQuote": link("gts:canQuote"), "automaticApproval": link("gts:automaticApproval"),
+		"canReply": link("gts:canReply"), "always": link("gts:always"), "ReplyRequest": "gts:ReplyRequest", "ReplyAuthorization": "gts:ReplyAuthorization",
 		"interactingObject": link("gts:interactingObject"), "interactionTarget": link("gts:interactionTarget"),
 	}}}
 	maps.Copy(whole, d)

@@ -58,6 +58,9 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 		return nil, err
 	}
 	quoted, err := c.related(ctx, p, p.Quote)
+	if err == nil {
+		p.Sensitive, err = c.posts.IsSensitive(ctx, &p)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +101,7 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 	content := html.Paragraphs(p.Text, entities) + html.Paragraphs(originals, text.Entities(originals))
 	d := doc{
 		"id": id, "type": "Note", "attributedTo": c.actorURI(p.Author), "url": c.profileURL(names[p.Author]) + "/" + p.ID, "published": timestamp(p.CreatedAt),
-		"sensitive": p.Sensitive || p.ContentWarning != "", "tag": tags, "attachment": attachments, "interactionPolicy": c.interactionPolicy(p),
+		"sensitive": p.Sensitive || p.ContentWarning != "", "tag": tags, "attachment": attachments, "interactionPolicy": c.interactionPolicy(p, uris),
 		"replies": doc{"id": id + "/replies", "type": "Collection", "first": id + "/replies?page=first"},
 	}
 	d["to"], d["cc"] = c.address(p, uris)
@@ -135,7 +138,7 @@ func (c community) addQuote(d doc, p, quoted social.Post, author string) string 
 	return quoted.Origin.URL
 }
 
-func (c community) interactionPolicy(p social.Post) doc {
+func (c community) interactionPolicy(p social.Post, mentioned []string) doc {
 	allowed := c.actorURI(p.Author)
 	switch {
 	case !p.Visibility.Open():
@@ -144,7 +147,15 @@ func (c community) interactionPolicy(p social.Post) doc {
 	case p.QuotePolicy == social.QuoteFollowers:
 		allowed = c.followersURI(p.Author)
 	}
-	return doc{"canQuote": doc{"automaticApproval": []string{allowed}}}
+	policy := doc{"canQuote": doc{"automaticApproval": []string{allowed}}}
+	if p.ReplyPolicy != "" {
+		repliers := append([]string{c.actorURI(p.Author)}, mentioned...)
+		if p.ReplyPolicy == social.ReplyFollowers {
+			repliers = append(repliers, c.followersURI(p.Author))
+		}
+		policy["canReply"] = doc{"automaticApproval": repliers, "always": repliers} // older versions of GoToSocial read the latter
+	}
+	return policy
 }
 
 // addPoll turns the document of a post with a poll into a Question, with the current votes.

@@ -1,6 +1,7 @@
 package moderation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,13 +19,16 @@ import (
 // Account is an account as moderators see it. They do not see its email address or its logins.
 type Account struct {
 	social.User
-	Silenced bool   // also while it is suspended
-	Request  string // the reason for joining, if its sign-up needed approval
+	Silenced  bool            // also while it is suspended
+	Request   string          // the reason for joining, if its sign-up needed approval
+	Applicant bool            // it awaits that
+	IPs       []social.UsedIP // only for admins
 }
 
 // AccountQuery selects accounts. The zero value selects all members.
 type AccountQuery struct {
-	Active, Pending, Silenced, Suspended bool          // Active means neither pending nor suspended
+	Active, Pending, Silenced, Suspended bool // Active means neither pending nor suspended
+	Disabled, Sensitive                  bool
 	Roles                                []social.Role // if not nil, only accounts with one of these
 	Username, DisplayName                string        // how the names begin, ignoring case
 	Remote                               bool          // accounts of other servers instead of members
@@ -33,7 +37,7 @@ type AccountQuery struct {
 }
 
 func (q AccountQuery) matches(a Account) bool {
-	return (!q.Active || !a.Standing.Hidden()) && (!q.Silenced || a.Silenced) &&
+	return (!q.Active || !a.Standing.Hidden()) && (!q.Silenced || a.Silenced) && (!q.Disabled || a.Disabled) && (!q.Sensitive || a.Sensitive) &&
 		(!q.Pending || a.Standing == social.Pending) && (!q.Suspended || a.Standing == social.Suspended) &&
 		(q.Roles == nil || slices.ContainsFunc(q.Roles, func(r social.Role) bool { return r.Rank() == a.Role.Rank() })) &&
 		(q.Domain == "" || a.isOn(q.Domain)) &&
@@ -53,20 +57,21 @@ func (a Account) isOn(domain string) bool {
 }
 
 func decodeAccount(id string, row crdt.Row) (Account, error) {
-	u, err := schema.DecodeUser(id, row)
-	return Account{User: u, Silenced: schema.IsSet(row, schema.FieldSilenced)}, err
+	u, err := schema.InspectUser(id, row)
+	return Account{User: u, Silenced: schema.IsSet(row, schema.FieldSilenced), Applicant: schema.IsSet(row, schema.FieldPending)}, err
 }
 
 // Accounts lists accounts, newest first, including hidden ones.
 func (s *Service) Accounts(ctx context.Context, who social.Identity, q AccountQuery, pageReq social.PageRequest) (social.Page[Account], error) {
-	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil || q.Nobody {
+	by, err := s.staff(ctx, who, social.RoleModerator)
+	if err != nil || q.Nobody {
 		return social.Page[Account]{}, err
 	}
 	page, _, err := s.scanAccounts(ctx, q, pageReq, func(Account) bool { return true })
 	if err != nil {
 		return page, err
 	}
-	return page, s.addRequests(ctx, page.Items)
+	return page, cmp.Or(s.addRequests(ctx, page.Items), s.addIPs(ctx, by, page.Items))
 }
 
 // list returns the name of a schema.AccountList that has all selected accounts, or "".
@@ -117,7 +122,8 @@ func (x accountIndex) ScanIndex(ctx context.Context, r store.IndexRange) ([]stor
 
 // AccountsOf returns the accounts with some ids, including hidden ones. It omits those that do not exist.
 func (s *Service) AccountsOf(ctx context.Context, who social.Identity, ids ...string) (found []Account, _ error) {
-	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
+	by, err := s.staff(ctx, who, social.RoleModerator)
+	if err != nil {
 		return nil, err
 	}
 	var keys []store.Key
@@ -140,14 +146,14 @@ func (s *Service) AccountsOf(ctx context.Context, who social.Identity, ids ...st
 		}
 		found = append(found, a)
 	}
-	return found, s.addRequests(ctx, found)
+	return found, cmp.Or(s.addRequests(ctx, found), s.addIPs(ctx, by, found))
 }
 
 // addRequests sets Request from the reports of sign-ups, which have the ids of their accounts.
 func (s *Service) addRequests(ctx context.Context, accounts []Account) error {
 	keys := make([]store.Key, len(accounts))
 	for i, a := range accounts {
-		if keys[i] = schema.Report(social.ReportResolved, a.ID); a.Standing == social.Pending {
+		if keys[i] = schema.Report(social.ReportResolved, a.ID); a.Applicant {
 			keys[i] = schema.Report(social.ReportOpen, a.ID)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // Each is a write of its own, so some can fail, as one does for a report that another moderator has resolved.
 // The outcomes are in the order of the reports.
 func (s *Service) ActOnReports(ctx context.Context, who social.Identity, n social.NewBulkAction) ([]social.BulkOutcome, error) {
-	o, err := s.authorize(ctx, who, social.NewAction{Action: n.Action, Reason: n.Reason, Assignee: n.Assignee})
+	o, err := s.authorize(ctx, who, social.NewAction{Action: n.Action, Reason: n.Reason, Assignee: n.Assignee, EndsAt: n.EndsAt})
 	if err = cmp.Or(err, txn.CheckKey(n.Key)); err != nil {
 		return nil, err
 	}
@@ -58,10 +58,10 @@ func (s *Service) ActOnReports(ctx context.Context, who social.Identity, n socia
 // subjectOf returns the id of what an action on a report applies to.
 func subjectOf(act social.Act, r social.Report) string {
 	switch act {
-	case social.ActWarn, social.ActSilence, social.ActSuspend, social.ActDelete:
+	case social.ActWarn, social.ActSilence, social.ActSuspend, social.ActDisable, social.ActSensitive, social.ActDelete:
 		return r.User
-	case social.ActRemove, social.ActMarkSensitive:
-		return cmp.Or(r.Post, r.ID)
+	case social.ActRemove, social.ActPurge, social.ActMarkSensitive:
+		return cmp.Or(r.Post, r.Message, r.Channel, r.Object, r.ID)
 	}
 	return r.ID
 }

@@ -4,7 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
 
+	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -13,21 +18,105 @@ import (
 // A report gets its own copies of the post's media, which share the blocks of the originals. So the
 // author can delete and edit as usual, and cannot infer that the post was reported.
 
-// preserve copies media for a report, and returns the fields of its row that name the copies.
-func (s *Service) preserve(ctx context.Context, report string, media []social.Media) ([]store.FieldValue, error) {
-	copies := map[string]string{}
-	for _, m := range media {
-		id, err := s.Media.Preserve(ctx, m.ID, report)
+// preserve copies the files of a post for a report, unless copies has them.
+func (s *Service) preserve(ctx context.Context, report string, p social.Post, copies map[string]string) error {
+	files := slices.DeleteFunc(filesOf(p), func(m social.Media) bool { return copies[m.ID] != "" })
+	ids, errs := make([]string, len(files)), make([]error, len(files))
+	var copying sync.WaitGroup // each may wait for another server
+	for i, m := range files {
+		copying.Go(func() { ids[i], errs[i] = s.Media.Preserve(ctx, p.Author, m, report) })
+	}
+	copying.Wait()
+	for i, err := range errs {
 		if err == nil {
-			copies[m.ID] = id
+			copies[files[i].ID] = ids[i]
 		} else if social.KindOf(err) != social.NotFound {
-			return nil, err
+			return err
 		}
 	}
-	if len(copies) == 0 {
-		return nil, nil
+	return nil
+}
+
+// evidenceFields returns the fields of a new report that name its copies, and limit how long it keeps them.
+func (s *Service) evidenceFields(r *social.Report, copies map[string]string) []store.FieldValue {
+	r.ExpiresAt = s.Now().AddDate(0, 0, social.EvidenceDays).UTC().Truncate(time.Second)
+	fields := []store.FieldValue{schema.Time(schema.FieldReportExpires, r.ExpiresAt)}
+	if len(copies) > 0 {
+		fields = append(fields, store.FieldValue{ID: schema.FieldEvidence, Value: schema.Document(copies)})
 	}
-	return []store.FieldValue{{ID: schema.FieldEvidence, Value: schema.Document(copies)}}, nil
+	return fields
+}
+
+// keptEvidence is the part of an action's write that keeps what the action was based on.
+type keptEvidence struct {
+	mutations []store.Mutation
+	logged    []store.FieldValue
+	bytes     int
+	from      string // the report whose copies it takes over
+}
+
+// maxLoggedBlocks is the number of blocks that the audit log keeps for a purge. Four videos of the default size fit.
+const maxLoggedBlocks = 1000
+
+// keepEvidence keeps the hashes of the files that an action concerns and, if it can be appealed, a schema.Case.
+// That has the report that it names, or else the first that it resolves.
+func (s *Service) keepEvidence(ctx, tx context.Context, in scope, m target) (k keptEvidence, err error) {
+	a, report, p := in.action, m.report, m.content.asPost()
+	if !a.Action.Penalizes() && a.Action != social.ActDelete {
+		return k, nil
+	}
+	if report.ID == "" && in.covers != nil {
+		if report, err = s.complaint(tx, social.Identity{}, a.User, func(c complaint) bool { return c.User == a.User && in.covers(c.Report) }); err != nil {
+			return k, err
+		}
+	}
+	hashes, err := s.Media.Hashes(ctx, false, fileIDs(p, report)...)
+	if hashes.Blocks = hashes.Blocks[:min(len(hashes.Blocks), maxLoggedBlocks)]; len(hashes.Files) > 0 {
+		k.logged = []store.FieldValue{{ID: schema.FieldFileHashes, Value: schema.Document(hashes)}}
+		k.bytes = len(k.logged[0].Value)
+	}
+	if err != nil || !m.isToldOf(a.Action) || a.Action == social.ActDelete {
+		return k, err
+	}
+	c := schema.Case{Text: cmp.Or(report.Text, textOf(p)), Copies: map[string]string{}}
+	if a.Action != social.ActPurge {
+		maps.Copy(c.Copies, report.copies)
+		k.from, err = report.ID, s.preserve(ctx, a.ID, p, c.Copies)
+	}
+	if err != nil || c.Text == "" && len(c.Copies) == 0 {
+		return k, err
+	}
+	if a.Action == social.ActRemove {
+		if c.Removed = schema.Publishable(m.content); c.Text == textOf(p) {
+			c.Text = ""
+		}
+	}
+	put := store.Mutation{Key: schema.ActionEvidence(a.User, a.ID), Op: store.Put, Value: schema.Document(c)}
+	if k.bytes+len(put.Value) > maxCaseBytes { // the action matters more than undoing it
+		c.Text, c.Removed = cmp.Or(c.Text, textOf(p)), schema.Publishable{}
+		put.Value = schema.Document(c)
+	}
+	k.mutations, k.bytes = append(k.mutations, put), k.bytes+len(put.Value)
+	for _, id := range slices.Sorted(maps.Values(c.Copies)) {
+		k.mutations = append(k.mutations, store.Mutation{Key: schema.File(id), Op: store.Update, Fields: []store.FieldValue{schema.Text(schema.FieldAction, put.Key.Sort)}})
+	}
+	return k, nil
+}
+
+const maxCaseBytes = store.MaxWrite * 3 / 4
+
+// fileIDs returns the files of a post and of a report, with their copies.
+func fileIDs(p social.Post, report complaint) (ids []string) {
+	for _, m := range filesOf(p) {
+		ids = append(ids, m.ID)
+	}
+	if p.Card != nil && p.Card.Image != nil {
+		ids = append(ids, p.Card.Image.ID)
+	}
+	for _, url := range report.Media {
+		ids = append(ids, social.MediaOf(url))
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(ids, maps.Values(report.copies)))))
 }
 
 // File returns the id of the file to serve to a moderator for media that others cannot load: an
@@ -39,14 +128,23 @@ func (s *Service) File(ctx context.Context, who social.Identity, media string) (
 	if err := who.Need("admin:read:reports"); err != nil {
 		return "", err
 	}
-	c, err := s.complaint(ctx, who, media, func(c complaint) bool { return c.copies[media] != "" })
+	c, err := s.firstOpen(ctx, media, func(c complaint) bool { return c.copies[media] != "" && !against(c.Report, who) })
 	return cmp.Or(c.copies[media], media), err
 }
 
-// complaint is an open report with the ids of its media copies, keyed by the ids of the originals.
+// complaint is a report with the ids of its media copies, keyed by the ids of the originals.
 type complaint struct {
 	social.Report
-	copies map[string]string
+	copies    map[string]string
+	mailboxes []string // the hashes of its account's addresses
+}
+
+func decodeComplaint(row crdt.Row) (c complaint, err error) {
+	if c.Report, err = schema.DecodeReport(row); err == nil {
+		c.copies, err = schema.Evidence(row)
+	}
+	c.mailboxes = schema.Mailboxes(row)
+	return c, err
 }
 
 // complaintsAtOnce is the number of reports read per scan.
@@ -71,10 +169,7 @@ func (s *Service) firstOpen(ctx context.Context, relatedID string, matches func(
 			return complaint{}, fmt.Errorf("read the reports about %s: %w", relatedID, err)
 		}
 		for _, e := range entries {
-			var c complaint
-			if c.Report, err = schema.DecodeReport(e.Row); err == nil {
-				c.copies, err = schema.Evidence(e.Row)
-			}
+			c, err := decodeComplaint(e.Row)
 			if err != nil || matches(c) {
 				return c, err
 			}

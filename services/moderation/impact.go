@@ -1,8 +1,11 @@
 package moderation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"grapevine/services/platform/schema"
@@ -90,4 +93,38 @@ func (s *Service) countRemotePosts(ctx context.Context, matches func(domains ...
 		}
 	}
 	return posts, true, nil
+}
+
+// DomainTotals counts what the community has of a domain.
+type DomainTotals struct {
+	social.ServerFollows
+	Accounts, Posts int
+}
+
+// CountDomain counts the follows of a domain, whatever its rule. Counting its content too takes a few seconds at most.
+func (s *Service) CountDomain(ctx context.Context, who social.Identity, domain string, subdomains, content bool) (t DomainTotals, _ error) {
+	_, err := s.staff(ctx, who, social.RoleModerator)
+	domain, invalid := social.ParseDomain(domain)
+	if err = cmp.Or(err, invalid); err != nil {
+		return t, err
+	}
+	matches := func(names ...string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return name == domain || subdomains && strings.HasSuffix(name, "."+domain) })
+	}
+	found, coverage, err := s.servers(ctx, "", maxServers, func(server social.Server) bool { return matches(server.Host, server.Domain) })
+	if err != nil || coverage.Answered < coverage.Asked {
+		return t, cmp.Or(err, error(errUncounted))
+	}
+	for _, server := range found {
+		t.Followers, t.Following = t.Followers+server.Followers, t.Following+server.Following
+	}
+	if content {
+		t.Posts, _, err = s.countRemotePosts(ctx, func(names ...string) bool {
+			if matches(names...) {
+				t.Accounts++
+			}
+			return matches(names...)
+		})
+	}
+	return t, err
 }

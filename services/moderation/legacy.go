@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -15,7 +16,8 @@ import (
 )
 
 // This file adds what earlier releases did not store. Under rules version 2, counts included the
-// actions of silenced and suspended accounts. Up to rules version 3, there was no list of staff.
+// actions of silenced and suspended accounts. Up to rules version 3, there was no list of staff. Up to data format 4,
+// suspensions blocked no mailboxes.
 
 // replayRetry is the pause before each attempt of Recount and ListStaff.
 const replayRetry = 5 * time.Second
@@ -30,6 +32,36 @@ func (s *Service) Recount(ctx context.Context) {
 // It returns when the work is done or ctx ends.
 func (s *Service) ListStaff(ctx context.Context) {
 	retry(ctx, func() error { return s.replay(ctx, "staff listed", s.recordRole, social.ActRole) })
+}
+
+// BlockMailboxes blocks the mailboxes of the accounts that an earlier release has suspended, once the upgrade is finalized.
+// It returns when the work is done or ctx ends.
+func (s *Service) BlockMailboxes(ctx context.Context) {
+	retry(ctx, func() error {
+		if !s.Policy.Version.Enables(schema.CaseRecords) {
+			return social.ErrUpgrading
+		}
+		return s.replay(ctx, "mailboxes blocked", s.blockMailboxes, social.ActSuspend)
+	})
+}
+
+func (s *Service) blockMailboxes(ctx context.Context, user string) error {
+	u, mailbox, err := s.Users.Inspect(ctx, user)
+	if err != nil || u.Standing != social.Suspended || hashesOf(mailbox) == nil {
+		return unlessMissing(err)
+	}
+	history, err := lookup.History(ctx, s.Rows, user)
+	for _, e := range slices.Backward(history) {
+		if e.Action.Action != social.ActSuspend || history.IsUndone(e.ID) {
+			continue
+		}
+		if e.Mailboxes == nil {
+			block := schema.Timer{At: s.Now(), Kind: schema.ActionTaken, Subject: e.ID}
+			_, err = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.Set(schema.Action(e.ID), schema.MailboxesField(hashesOf(mailbox))), block.Put()}})
+		}
+		break
+	}
+	return err
 }
 
 func retry(ctx context.Context, attempt func() error) {

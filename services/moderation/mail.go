@@ -16,7 +16,7 @@ func (s *Service) sendMail(ctx context.Context, a social.Action, to social.Mailb
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mailTimeout) // the moderator may have left
 	defer cancel()
 	m := social.MailMessage{
-		Template: social.MailModerated, To: to.Address, Languages: to.Languages, Username: a.Username, Action: a.Action, Reason: a.Reason, About: a.ReportKind, Once: a.ID,
+		Template: social.MailModerated, To: to.Address, Languages: to.Languages, Username: a.Username, Action: a.Action, Reason: a.Reason, About: a.ReportKind, Once: a.ID, EndsAt: a.EndsAt,
 	}
 	switch {
 	case a.ReportKind == social.ReportSignUp: // several moderators may decide the same at once, on different nodes
@@ -25,6 +25,10 @@ func (s *Service) sendMail(ctx context.Context, a social.Action, to social.Mailb
 		m.Once = string(a.Action) + " " + a.Report
 	case a.Post != "":
 		m.About = "post"
+	case a.Item != social.Item{}:
+		m.About = "item"
+	case a.Undoes != "":
+		m.About, m.Once = "end", "end "+a.Undoes
 	}
 	switch {
 	case to.Address != "":

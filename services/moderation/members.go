@@ -25,6 +25,7 @@ func (s *Service) Members(ctx context.Context, who social.Identity, q social.Mem
 		return page, store.Coverage{}, err
 	}
 	filter := AccountQuery{Remote: q.Remote, Active: q.State == "active", Pending: q.State == "pending", Silenced: q.State == "silenced", Suspended: q.State == "suspended"}
+	filter.Disabled, filter.Sensitive = q.State == "disabled", q.State == "sensitive"
 	if q.Role != "" {
 		filter.Roles = []social.Role{q.Role}
 	}

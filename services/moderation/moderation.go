@@ -36,7 +36,18 @@ type Jobs interface {
 // image.
 type Media interface {
 	UploadCommunityPicture(ctx context.Context, r io.Reader) (social.Media, error)
-	Preserve(ctx context.Context, id, report string) (string, error)
+	Preserve(ctx context.Context, owner string, file social.Media, report string) (string, error)
+	Reinstate(ctx context.Context, id string) (social.Media, error)
+	Hashes(ctx context.Context, thorough bool, ids ...string) (schema.FileHashes, error)
+	Purge(ctx context.Context, h schema.FileHashes) (schema.FileHashes, error)
+}
+
+// Inbox is the part of services/feeds/notify that has channels, and what staff want to hear of.
+type Inbox interface {
+	InspectMessage(ctx context.Context, id string) (social.ChannelMessage, error)
+	InspectChannel(ctx context.Context, name string) (social.Channel, error)
+	CheckReader(ctx context.Context, who social.Identity, channel string) error
+	Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error)
 }
 
 // Service implements moderation. All its fields are required. It is safe for concurrent use. The
@@ -50,6 +61,11 @@ type Service struct {
 	Media  Media
 	Mail   users.Mail
 	Web    delivery.Client // downloads block lists
+	Inbox  Inbox
+	// Object returns a file in a bucket and whether anyone may read it, or NotFound.
+	Object func(ctx context.Context, bucket, key string) (_ schema.BucketObject, isPublic bool, _ error)
+	// Backups returns the names of the backups that hold any of some blocks, which were first stored at a time.
+	Backups func(ctx context.Context, blocks []store.BlockID, since time.Time) ([]string, error)
 	// Ended is called after an account's tokens were revoked.
 	Ended func(ctx context.Context, user string)
 	Now   func() time.Time
@@ -127,10 +143,14 @@ func (s *Service) commit(ctx context.Context, a social.Action, ms ...store.Mutat
 func (s *Service) commitWith(ctx context.Context, a social.Action, logged []store.FieldValue, ms []store.Mutation) error {
 	entry := schema.PutAction(a)
 	entry.Fields = logged
-	if _, err := s.Rows.Write(ctx, store.Write{Mutations: append(ms, entry)}); err != nil {
+	if _, err := s.Rows.Write(ctx, store.Write{Mutations: append(ms, entry, actionTaken(a).Put())}); err != nil {
 		return fmt.Errorf("%s: %w", a.Action, err)
 	}
 	return nil
+}
+
+func actionTaken(a social.Action) schema.Timer {
+	return schema.Timer{At: a.CreatedAt, Kind: schema.ActionTaken, Subject: a.ID}
 }
 
 // action returns an entry of the audit log, or NotFound.
@@ -225,6 +245,22 @@ func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, 
 		s.listStaff(ctx, u.ID)
 	}
 	return u, err
+}
+
+// ForExport lets the operator export a suspended or disabled account for its owner. It logs that, and returns what
+// users.Service.AsLockedOut would.
+func (s *Service) ForExport(ctx context.Context, who social.Identity, ref string) (context.Context, social.Identity, error) {
+	by, u, err := s.staffAndUser(ctx, who, social.RoleAdmin, ref)
+	if err == nil && (by != operator || u.Origin != nil || u.Standing != social.Suspended && !u.Disabled) {
+		err = social.Errorf(social.Forbidden, "the operator can export only a suspended or disabled member; others export their own account")
+	}
+	if err == nil {
+		err = s.commit(ctx, s.entryOn(by, social.ActExport, u, ""))
+	}
+	if err != nil {
+		return ctx, social.Identity{}, err
+	}
+	return users.WithOwner(ctx, u.ID), social.Identity{User: u.ID}, nil
 }
 
 // Reset returns a password reset code for an account, and sends its owner a notice. With unlock,

@@ -3,7 +3,6 @@ package moderation
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,42 +19,76 @@ import (
 // maxComment is the maximum length of a report's comment in characters.
 const maxComment = 2000
 
-// Report reports an account, or a post that the user may see, to the moderators. If the user
+// Report reports an account, or something that the user may see, to the moderators. If the user
 // already has an open report on the same target, it returns that one.
 func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewReport) (social.Report, error) {
 	r := social.Report{Kind: social.ReportComplaint, Reporter: who.User, Reason: n.Reason, Comment: text.Lines(n.Comment)}
-	var p social.Post
-	var err error
 	switch {
 	case !text.Visible(n.Reason):
 		return r, social.InvalidField("reason", "must describe the problem")
 	case utf8.RuneCountInString(n.Comment) > maxComment:
 		return r, social.InvalidField("comment", "must have at most %d characters", maxComment)
-	case n.Post != "":
-		if p, err = s.Posts.Subject(ctx, who, n.Post); err != nil {
-			return r, err
-		}
-		n.User = p.Author
-	case n.User == "":
-		return r, social.InvalidField("post", "is required unless you set user")
 	}
-	u, err := s.Users.Get(ctx, n.User)
+	p, isShown, err := s.reported(ctx, who, &n)
+	if err != nil {
+		return r, err
+	}
+	u, err := s.Users.Get(ctx, cmp.Or(p.Author, n.User))
 	if err == nil {
 		err = s.cite(ctx, &r, n.Rules)
 	}
 	if err != nil {
 		return r, err
 	}
-	r.Forwarded = n.Forward && u.Origin != nil && s.Policy.KnownFederation().Allows(u.Origin.Domain)
-	return s.complain(ctx, u, p, r, n.Distinct)
+	r.Item, r.Forwarded = n.Item, n.Forward && u.Origin != nil && s.Policy.KnownFederation().Allows(u.Origin.Domain)
+	if r, err = s.complain(ctx, u, p, r, n.Distinct); !isShown { // or reporting would be a way around a block
+		r.Text, r.HTML, r.Media = "", "", nil
+	}
+	return r, err
 }
 
-// complain files a complaint about an account and, unless p is the zero post, its post. It returns an open one
+// reported returns the content that a new report names, which is zero for an account, and whether who certainly sees it.
+func (s *Service) reported(ctx context.Context, who social.Identity, n *social.NewReport) (p social.Post, isShown bool, err error) {
+	switch {
+	case n.Post != "" && n.Item != social.Item{}:
+		return p, false, errSeveralSubjects
+	case n.Post != "":
+		p, isShown, err = s.Posts.Reportable(ctx, who, n.Post)
+		if c, ok := s.messageInstead(ctx, n.Post, err); ok && s.Inbox.CheckReader(ctx, who, c.Message.Channel) == nil {
+			n.Message, p, err = n.Post, c.asPost(), nil
+		}
+		return p, isShown, err
+	case n.Item == social.Item{Profile: n.Profile} && n.User == "":
+		return p, false, social.InvalidField("post", "is required unless you set user, message, channel or object")
+	case n.Item == social.Item{Profile: n.Profile}:
+		return p, false, nil
+	}
+	c, err := s.findItem(ctx, n.Item, "", false)
+	switch {
+	case err != nil:
+	case c.Message != nil:
+		if err = s.Inbox.CheckReader(ctx, who, c.Message.Channel); social.KindOf(err) == social.NotFound {
+			err = social.Errorf(social.NotFound, "there is no message %.40q", n.Message)
+		}
+	case c.Channel != nil:
+		n.Channel, err = c.Channel.Name, s.Inbox.CheckReader(ctx, who, c.Channel.Name)
+	}
+	return c.asPost(), false, err
+}
+
+// complain files a complaint about an account's post or item or, if p is the zero post, its profile. It returns an open one
 // by the same reporter instead, unless the new one is to be forwarded, or distinct is set and it says something else.
 func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r social.Report, distinct bool) (social.Report, error) {
-	if r.User, r.Post = u.ID, p.ID; p.ID != "" {
-		attachPost(&r, p)
+	if r.User, r.Post = u.ID, p.ID; p.Author == "" {
+		r.Profile, p = true, content{Profile: &u}.asPost()
 	}
+	attachPost(&r, p)
+	_, mailbox, err := s.Users.Inspect(ctx, u.ID)
+	if err != nil {
+		return r, err
+	}
+	r.ID = s.newID(u.ID)
+	copies := map[string]string{}
 	return txn.Result(ctx, u.ID, func(tx context.Context) (social.Report, error) {
 		earlier, err := s.open(tx, schema.LatestDuplicate(r))
 		switch {
@@ -64,11 +97,10 @@ func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r 
 		case len(earlier) > 0 && (earlier[0].Forwarded || !r.Forwarded) && (!distinct || earlier[0].Reason == r.Reason && earlier[0].Comment == r.Comment):
 			return s.describe(ctx, earlier[0]), nil
 		}
-		r.ID = s.newID(u.ID)
-		evidence, err := s.preserve(ctx, r.ID, p.Media)
-		if err != nil {
+		if err := s.preserve(ctx, r.ID, p, copies); err != nil {
 			return r, err
 		}
+		evidence := append(s.evidenceFields(&r, copies), schema.MailboxesField(hashesOf(mailbox)))
 		if r.Forwarded {
 			return s.file(tx, u, r, evidence, forwarding(r, p))
 		}
@@ -82,12 +114,12 @@ const maxEvidenceHTML = 12 << 10
 
 // attachPost copies a post into a report, since its author may change or delete it.
 func attachPost(r *social.Report, p social.Post) {
-	r.Text = strings.TrimSpace(strings.Join(p.Texts(), "\n"))
+	r.Text = textOf(p)
 	if p.HTML != "" && len(p.HTML) <= maxEvidenceHTML {
 		attached := social.Post{Media: p.Media, Poll: p.Poll}.OtherTexts()
 		r.HTML = text.HTML{}.Paragraphs(p.ContentWarning, nil) + p.HTML + text.HTML{}.Paragraphs(strings.TrimSpace(strings.Join(attached, "\n")), nil)
 	}
-	for _, m := range p.Media {
+	for _, m := range filesOf(p) {
 		r.Media = append(r.Media, social.MediaURL(m.ID, false))
 	}
 }
@@ -100,6 +132,7 @@ func (s *Service) file(ctx context.Context, u social.User, r social.Report, fiel
 	if err != nil {
 		return r, err
 	}
+	notifications = append(notifications, schema.Timer{At: r.CreatedAt, Kind: schema.ReportFiled, Subject: r.ID}.Put())
 	if _, err := s.Rows.Write(ctx, store.Write{Mutations: slices.Concat(schema.FileReport(r, fields...), notifications, further)}); err != nil {
 		return r, fmt.Errorf("write report %s: %w", r.ID, err)
 	}
@@ -160,46 +193,21 @@ func (s *Service) reports(ctx context.Context, who social.Identity, state string
 
 // report returns a report in any state. It fails with NotFound for a complaint about the user.
 func (s *Service) report(ctx context.Context, who social.Identity, id string) (social.Report, error) {
+	c, err := s.reportWithCopies(ctx, who, id)
+	return c.Report, err
+}
+
+func (s *Service) reportWithCopies(ctx context.Context, who social.Identity, id string) (none complaint, _ error) {
 	if _, ok := social.SlotOf(id); !ok {
-		return social.Report{}, missing(schema.Report(social.ReportOpen, id))
+		return none, missing(schema.Report(social.ReportOpen, id))
 	}
 	row, err := s.first(ctx, schema.Report(social.ReportResolved, id), schema.Report(social.ReportOpen, id))
 	if err != nil {
-		return social.Report{}, err
+		return none, err
 	}
-	r, err := schema.DecodeReport(row)
-	if against(r, who) {
-		return social.Report{}, missing(schema.Report(social.ReportOpen, id))
+	c, err := decodeComplaint(row)
+	if against(c.Report, who) {
+		return none, missing(schema.Report(social.ReportOpen, id))
 	}
-	return r, err
-}
-
-// Appeal appeals an action that the user was notified of. Each action can be appealed once.
-func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error) {
-	if !text.Visible(answer) {
-		return social.Report{}, social.InvalidField("text", "must not be blank")
-	}
-	u, _, err := s.Users.Inspect(ctx, who.User)
-	if err != nil {
-		return social.Report{}, err
-	}
-	a, err := s.action(ctx, action)
-	if social.KindOf(err) == social.NotFound || err == nil && (a.User != u.ID || a.Action == social.ActDismiss || a.Action.OnReport()) {
-		err = &social.Error{Kind: social.NotFound, Field: "action", Detail: "must be the id of one of your notices"}
-	}
-	if err != nil {
-		return social.Report{}, err
-	}
-	if a.Action == social.ActSilence || a.Action == social.ActSuspend {
-		a.Post = "" // the action was on the account, not the post
-	}
-	slot, _ := social.SlotOf(u.ID)
-	r, err := s.file(ctx, u, social.Report{
-		ID: social.DerivedID(slot, a.CreatedAt, "appeal", a.ID), Kind: social.ReportAppeal, Against: a.ID, Post: a.Post,
-		Reason: string(a.Action) + ": " + a.Reason, Comment: text.Lines(answer),
-	}, nil)
-	if errors.Is(err, store.ErrExists) {
-		err = social.Errorf(social.Conflict, "you have already appealed this; moderators will review your appeal")
-	}
-	return r, err
+	return c, err
 }

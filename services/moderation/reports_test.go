@@ -71,11 +71,18 @@ func TestReportsAreHiddenFromTheirSubject(t *testing.T) {
 // copier is a moderation.Media that names a copy after its original.
 type copier struct{ moderation.Media }
 
-func (copier) Preserve(_ context.Context, id, _ string) (string, error) { return "copy of " + id, nil }
+func (copier) Preserve(_ context.Context, _ string, m social.Media, _ string) (string, error) {
+	return copyOf(m.ID), nil
+}
+
+func copyOf(id string) string {
+	slot, _ := social.SlotOf(id)
+	return social.DerivedID(slot, social.TimeOf(id), id)
+}
 
 func TestOnlyOtherModeratorsGetTheEvidenceOfAnOpenReport(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.Media = copier{}
+		w.Media = copier{w.Media}
 		slot, _ := social.SlotOf(w.mia.User)
 		file := social.NewID(slot, time.Now())
 		mustGet(w.rows.Write(w.ctx, store.Write{Mutations: []store.Mutation{{
@@ -84,7 +91,7 @@ func TestOnlyOtherModeratorsGetTheEvidenceOfAnOpenReport(t *testing.T) {
 		post := mustGet(w.Posts.Create(w.ctx, w.mia, social.NewPost{Media: []string{file}})).ID
 		r := w.report(w.bob, social.NewReport{Post: post, Reason: "obscene"})
 
-		w.wantText("copy of "+file, mustGet(w.File(w.ctx, w.ada, file)))
+		w.wantText(copyOf(file), mustGet(w.File(w.ctx, w.ada, file)))
 		w.wantText(file, mustGet(w.File(w.ctx, w.mia, file)))
 		w.fails(social.Forbidden)(w.File(w.ctx, w.bob, file))
 		mustGet(w.act(w.ada, social.NewAction{Action: social.ActDismiss, Report: r.ID}))

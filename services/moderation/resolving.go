@@ -3,6 +3,7 @@ package moderation
 import (
 	"context"
 	"slices"
+	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
@@ -15,6 +16,7 @@ const (
 	maxResolved       = 200
 	maxResolvedBytes  = store.MaxWrite / 2
 	maxResolvedWrites = 100
+	keyBytes          = 64 // about, for each removal
 )
 
 // scope says which open reports an action resolves.
@@ -22,27 +24,32 @@ type scope struct {
 	action social.Action
 	// covers selects among the account's reports. It is nil if the action resolves at most the one that it names.
 	covers func(social.Report) bool
+	keeps  string // the report whose copies of files the action has taken over
 }
 
 // scopeOf follows Mastodon: a restriction of an account answers all complaints about it, and a warning only the one
 // that it names. Appeals and held posts need decisions of their own.
 func scopeOf(a social.Action, m target, allComplaints bool) scope {
+	in := scope{action: a}
 	var related func(social.Report) bool
 	switch {
 	case a.Action.OnReport():
-		return scope{action: a}
+		return in
 	case a.Action == social.ActDelete: // fan-out deletes them, but they should leave the queue now
 		related = func(social.Report) bool { return true }
-	case a.Action == social.ActSilence, a.Action == social.ActSuspend, allComplaints:
+	case a.Action.Restricts(), allComplaints:
 		related = func(r social.Report) bool { return r.Kind == social.ReportComplaint }
-	case a.Action == social.ActRemove && a.Post != "":
-		related = func(r social.Report) bool { return r.Kind == social.ReportComplaint && r.Post == a.Post }
+	case removes(a.Action) && m.namesContent():
+		related = func(r social.Report) bool {
+			return r.Kind == social.ReportComplaint && m.isAbout(r.Post, r.Item) && (!r.Profile || r.ID == a.Report)
+		}
 	case a.Action == social.ActApprove && a.ReportKind == social.ReportSignUp:
 		related = func(r social.Report) bool { return r.Kind == social.ReportSignUp }
 	case len(m.selected) < 2:
-		return scope{action: a}
+		return in
 	}
-	return scope{a, func(r social.Report) bool { return slices.Contains(m.selected, r.ID) || related != nil && related(r) }}
+	in.covers = func(r social.Report) bool { return slices.Contains(m.selected, r.ID) || related != nil && related(r) }
+	return in
 }
 
 // resolutions is the part of a write that resolves reports.
@@ -50,36 +57,45 @@ type resolutions struct {
 	mutations    []store.Mutation
 	count, bytes int
 	jobs         []string // of held posts
+	mailboxes    []string // that the account had when it was reported
 	isPartial    bool     // further reports are left
 }
 
-// add resolves a report and deletes its copy of the post, unless the write is full.
-func (w *resolutions) add(r social.Report, by social.Action) {
-	r.State, r.Outcome, r.Text, r.HTML, r.Media = social.ReportResolved, &by, "", "", nil
+// add resolves a report and deletes its evidence, unless the write is full.
+func (w *resolutions) add(c complaint, in scope) {
+	r := c.Report
+	r.State, r.Outcome, r.Text, r.HTML, r.Media, r.ExpiresAt = social.ReportResolved, &in.action, "", "", nil, time.Time{}
 	resolved := schema.Document(r)
 	if w.count == maxResolved || w.count > 0 && w.bytes+len(resolved) > maxResolvedBytes {
 		w.isPartial = true
 		return
 	}
-	w.count, w.bytes = w.count+1, w.bytes+len(resolved)
+	w.count, w.bytes = w.count+1, w.bytes+len(resolved)+keyBytes*len(c.copies)
 	w.mutations = append(w.mutations,
 		store.Mutation{Key: schema.Report(social.ReportOpen, r.ID), Op: store.Remove},
 		store.Mutation{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Put, Value: resolved})
+	if w.mailboxes = append(w.mailboxes, c.mailboxes...); r.ID != in.keeps {
+		w.mutations = append(w.mutations, schema.RemoveCopies(c.copies)...)
+	}
+	if r.Kind == social.ReportAppeal {
+		w.mutations = append(w.mutations, store.Mutation{Key: schema.ActionEvidence(r.User, r.Against), Op: store.Remove})
+	}
 	if r.Job != "" {
 		w.jobs = append(w.jobs, r.Job)
 	}
 }
 
-// resolve returns what resolves the named report, which may be zero, and as many others as fit in a write. Since it reads
+// resolve returns what resolves the named report, which may be zero, and as many others as fit in a write beside the bytes used. Since it reads
 // them in the write's transaction, it misses none that is filed meanwhile, and resolves none twice.
-func (s *Service) resolve(tx context.Context, in scope, named social.Report) (w resolutions, err error) {
+func (s *Service) resolve(tx context.Context, in scope, named complaint, used int) (w resolutions, err error) {
+	w.bytes = used
 	if named.State == social.ReportOpen && !in.action.Action.OnReport() {
-		w.add(named, in.action)
+		w.add(named, in)
 	}
 	if in.covers != nil {
 		_, err = s.firstOpen(tx, in.action.User, func(c complaint) bool {
 			if c.User == in.action.User && c.ID != named.ID && in.covers(c.Report) {
-				w.add(c.Report, in.action)
+				w.add(c, in)
 			}
 			return w.isPartial
 		})
@@ -98,7 +114,7 @@ func (s *Service) finishResolving(ctx context.Context, in scope, written resolut
 			return
 		}
 		err := txn.Run(ctx, in.action.User, func(tx context.Context) (err error) {
-			if written, err = s.resolve(tx, in, social.Report{}); err != nil || written.count == 0 {
+			if written, err = s.resolve(tx, in, complaint{}, 0); err != nil || written.count == 0 {
 				return err
 			}
 			_, err = s.Rows.Write(tx, store.Write{Mutations: written.mutations})

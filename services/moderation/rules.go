@@ -20,22 +20,28 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 	return s.Policy.Settings(ctx)
 }
 
+// Challenge returns a proof of work for signing up with a username.
+func (s *Service) Challenge(username string) (social.Challenge, error) {
+	return s.Policy.Challenge(username)
+}
+
 // Configure changes settings, and returns them all.
 func (s *Service) Configure(ctx context.Context, who social.Identity, patch social.SettingsPatch) (social.Settings, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
-	if err == nil && patch.RestrictModerators != nil && *patch.RestrictModerators && !s.Policy.Version.Enables(schema.RestrictModerators) {
-		err = social.ErrUpgrading
-	}
 	if err == nil {
 		err = txn.Run(ctx, social.Operators, func(tx context.Context) error {
 			domain, err := s.Policy.CheckFederation(tx, patch)
 			if err != nil {
 				return err
 			}
-			return s.commit(tx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), append(s.Policy.PatchMutations(ctx, patch), domain...)...)
+			ms, err := s.Policy.PatchMutations(ctx, patch)
+			if err != nil {
+				return err
+			}
+			return s.commit(tx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), append(ms, domain...)...)
 		})
 	}
-	if err == nil && (patch.Federation != nil || patch.SignedFetches != nil || patch.RemoteDays != nil || patch.RestrictModerators != nil) {
+	if err == nil && (patch.Federation != nil || patch.SignedFetches != nil || patch.RemoteDays != nil || patch.RestrictModerators != nil || patch.IPDays != nil) {
 		err = s.Policy.Refresh(ctx)
 	}
 	if err == nil && patch.MembersOnly != nil {

@@ -1,6 +1,7 @@
 package moderation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -11,18 +12,17 @@ import (
 	"grapevine/store"
 )
 
-// sanctionsOf returns the kinds of sanction that an action imposes or can lift. If only is set, a restore lifts no
-// other standing.
-func sanctionsOf(a social.Action, only social.Standing) []schema.Sanction {
-	switch isRestore := a.Action == social.ActRestore; {
-	case a.Post != "" && (isRestore || a.Action == social.ActMarkSensitive):
+// sanctionsOf returns the kinds of sanction that an action imposes or can lift.
+func sanctionsOf(a social.Action, n social.NewAction) []schema.Sanction {
+	act := a.Action
+	if act == social.ActRestore {
+		act = cmp.Or(n.Only, map[social.Standing]social.Act{social.Silenced: social.ActSilence, social.Suspended: social.ActSuspend}[n.Standing], act)
+	}
+	switch {
+	case a.Post != "" && (act == social.ActRestore || act == social.ActMarkSensitive):
 		return []schema.Sanction{schema.SensitiveMark(a.Post)}
-	case a.Action == social.ActSilence, isRestore && only == social.Silenced:
-		return []schema.Sanction{schema.Silence()}
-	case a.Action == social.ActSuspend, isRestore && only == social.Suspended:
-		return []schema.Sanction{schema.Suspension()}
-	case isRestore:
-		return []schema.Sanction{schema.Silence(), schema.Suspension()}
+	case act == social.ActRestore || act.Restricts():
+		return slices.DeleteFunc(schema.AccountSanctions(), func(s schema.Sanction) bool { return act != social.ActRestore && s.Act != act })
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func (s *Service) sanction(ctx, tx context.Context, a social.Action, m target, k
 	case key.Family == schema.FamilyUser:
 		ms = append(schema.SetStanding(a.User, fields...), ms...)
 	case s.Policy.HasFederated(ctx):
-		ms = schema.Amend(m.post, a.CreatedAt, fields...)
+		ms = schema.Amend(m.content.asPost(), a.CreatedAt, fields...)
 	default:
 		ms = append(ms, schema.Set(key, fields...))
 	}
@@ -82,18 +82,22 @@ func apply(a social.Action, inForce []string) (named, left []string) {
 	}
 }
 
-// appealedPost returns the post that granting an appeal changes, or "". It fails with Conflict if the appealed action
-// cannot be undone that way.
-func (s *Service) appealedPost(ctx context.Context, appeal social.Report) (string, error) {
-	switch a, err := s.action(ctx, appeal.Against); {
-	case err != nil:
-		return "", err
-	case a.Action == social.ActMarkSensitive:
-		return a.Post, nil
-	case a.Action == social.ActRemove:
-		return "", social.Errorf(social.Conflict, "a removed post cannot be restored; answer the appeal with dismiss and a reason")
-	case a.Action == social.ActRole:
-		return "", social.Errorf(social.Conflict, "restore does not change roles; set the role, and answer the appeal with dismiss and a reason")
+// endAction handles schema.ActionEnds.
+func (s *Service) endAction(ctx context.Context, t schema.Timer) error {
+	a, err := s.action(ctx, t.Subject)
+	if err != nil {
+		return err
 	}
-	return "", nil
+	if history, err := lookup.History(ctx, s.Rows, a.User); err != nil || history.IsUndone(a.ID) {
+		return err
+	}
+	o := byOperator(social.NewAction{Action: social.ActRestore, User: a.User, Only: a.Action, Key: "end " + a.ID})
+	o.ends = a.ID
+	_, err = s.act(ctx, o)
+	return err
+}
+
+// byOperator returns the order for an action that is taken automatically.
+func byOperator(n social.NewAction) order {
+	return order{NewAction: n, who: social.Identity{User: social.Operators}, by: operator, assignee: operator}
 }

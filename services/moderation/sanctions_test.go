@@ -71,7 +71,7 @@ func TestAnAppealLeavesTheOtherSanctionsOfAnEarlierReleaseOrServer(t *testing.T)
 		w.wantText("silenced", w.standing())
 		mustGet(w.grant(mustGet(w.act(w.mia, social.NewAction{Action: social.ActSilence, User: "@bob"})).ID))
 		w.wantText("silenced", w.standing())
-		w.fails(social.Conflict)(w.grant(mustGet(w.act(w.mia, social.NewAction{Action: social.ActRemove, Post: w.post(w.bob, "rude")})).ID))
+		w.fails(social.Unavailable)(w.grant(mustGet(w.act(w.mia, social.NewAction{Action: social.ActRemove, Post: w.post(w.bob, "rude")})).ID)) // no fan-out runs here
 		mustGet(w.act(w.mia, social.NewAction{Action: social.ActRestore, User: "@bob"}))
 		w.wantText("", w.standing())
 	})

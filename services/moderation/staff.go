@@ -2,7 +2,6 @@ package moderation
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"grapevine/services/platform/schema"
@@ -13,7 +12,7 @@ import (
 // A notification of moderation is caused by a row that is written with the report or the action, so
 // neither exists without the other.
 
-// listTimeout is how long SetRole waits for the owners of the list of staff.
+// listTimeout is how long an action waits for the owners of a list in another partition.
 const listTimeout = 3 * time.Second
 
 // listStaff adds an account to the list of staff at once, so that it is notified of the next report.
@@ -55,12 +54,9 @@ func (by staff) checkCanHandle(u social.User) error {
 }
 
 // notifyStaff returns the mutations that notify the staff of a new report. As in Mastodon, there are none
-// while another complaint about the account is open.
+// while another of its kind about the account is open.
 func (s *Service) notifyStaff(ctx context.Context, r social.Report) (ms []store.Mutation, _ error) {
-	if r.Kind != social.ReportComplaint {
-		return nil, nil
-	}
-	other, err := s.complaint(ctx, social.Identity{}, r.User, func(c complaint) bool { return c.User == r.User })
+	other, err := s.firstOpen(ctx, r.User, func(c complaint) bool { return c.User == r.User && c.Kind == r.Kind })
 	if err != nil || other.ID != "" {
 		return nil, err
 	}
@@ -74,8 +70,7 @@ func (s *Service) notifyStaff(ctx context.Context, r social.Report) (ms []store.
 
 // notifyUser returns the mutations that add a warning to the notifications of an action's account.
 func (s *Service) notifyUser(a social.Action) []store.Mutation {
-	warnings := []social.Act{social.ActWarn, social.ActRemove, social.ActMarkSensitive, social.ActSilence, social.ActSuspend}
-	if !slices.Contains(warnings, a.Action) {
+	if !a.Action.Penalizes() {
 		return nil
 	}
 	return []store.Mutation{{Key: schema.Warned(a), Op: store.Put}}

@@ -210,7 +210,7 @@ func (s *Service) writeSteps(ctx context.Context, sub subscription, entry social
 			}
 		}
 		if entry.ID != "" {
-			ms, entry = append(ms, schema.PutAction(entry)), social.Action{}
+			ms, entry = append(ms, schema.PutAction(entry), actionTaken(entry).Put()), social.Action{}
 		}
 		if slices.ContainsFunc(steps[:n], func(st step) bool { return st.from != st.to }) {
 			ms = append(ms, s.Policy.DomainsChanged()...)

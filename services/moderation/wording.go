@@ -18,7 +18,10 @@ import (
 // summaries says what each action did. {user} stands for the account and {value} for the stored reason.
 var summaries = map[social.Act]string{
 	social.ActWarn:          "warned {user}",
-	social.ActRemove:        "removed a post by {user}",
+	social.ActRemove:        "removed {content} by {user}",
+	social.ActPurge:         "purged {content} by {user}",
+	social.ActDisable:       "disabled {user}",
+	social.ActSensitive:     "marked all media by {user} as sensitive",
 	social.ActMarkSensitive: "marked a post by {user} as sensitive",
 	social.ActSilence:       "silenced {user}",
 	social.ActSuspend:       "suspended {user}",
@@ -53,6 +56,10 @@ var summaries = map[social.Act]string{
 	social.ActChangeAnnouncement: "edited an announcement",
 	social.ActRemoveAnnouncement: "removed an announcement",
 
+	social.ActExport:               "exported the account {user}",
+	social.ActAddSignUpRule:        "set a sign-up rule for {value}",
+	social.ActRemoveSignUpRule:     "removed the sign-up rule for {value}",
+	social.ActImportSignUpRules:    "imported {value}",
 	social.ActAddRelay:             "subscribed to the relay {value}",
 	social.ActRemoveRelay:          "left the relay {value}",
 	social.ActSubscribeBlocklist:   "subscribed to the block list {value}",
@@ -84,6 +91,8 @@ func describeAction(a social.Action) social.Action {
 	case social.ActRestore:
 		if a.Post != "" {
 			summary = "unmarked a post by {user} as sensitive"
+		} else if a.Undoes != "" && a.Report == "" {
+			summary = "lifted a restriction of {user} at its end"
 		} else if a.Undoes != "" {
 			summary = "granted an appeal by {user}"
 		}
@@ -125,8 +134,42 @@ func describeAction(a social.Action) social.Action {
 			value = subject
 		}
 	}
-	a.Summary = strings.NewReplacer("{user}", "@"+a.Username, "{value}", value).Replace(summary)
+	a.Details = strings.TrimSpace(a.Details + describeOutcome(a))
+	a.Summary = strings.NewReplacer("{content}", describeItem(a.Item), "{user}", "@"+a.Username, "{value}", value).Replace(summary)
 	return a
+}
+
+func describeItem(item social.Item) string {
+	switch {
+	case item.Message != "":
+		return "a message"
+	case item.Channel != "":
+		return "a channel’s title"
+	case item.Object != "":
+		return "a file"
+	case item.Profile:
+		return "a profile"
+	}
+	return "a post"
+}
+
+// describeOutcome words the end of an action, and where purged files remain. It begins with a space.
+func describeOutcome(a social.Action) string {
+	p := a.Purged
+	switch {
+	case !a.EndsAt.IsZero():
+		return " (for " + roughly(a.EndsAt.Sub(a.CreatedAt)) + ")"
+	case p == nil:
+		return ""
+	}
+	kept := "No scheduled backup holds it."
+	if len(p.Backups) > 0 {
+		kept = "These backups still hold it: " + listed(p.Backups) + "."
+	}
+	if p.Warning != "" {
+		kept = strings.TrimPrefix(kept+" Note: "+p.Warning+".", "No scheduled backup holds it. ")
+	}
+	return fmt.Sprintf(" (Destroyed %s, with copies. %s Other backups since %s may hold it.)", count(p.Files, "file"), kept, p.Since.Format("2 January 2006, 15:04 MST"))
 }
 
 // describeSettings words a stored social.SettingsPatch.
@@ -149,17 +192,18 @@ func describeSettings(stored string) string {
 	if patch.NewcomerPosts != nil {
 		said = append(said, "New accounts can make "+count(*patch.NewcomerPosts, "post")+" a day.")
 	}
-	switch only := patch.MembersOnly; {
-	case only != nil && *only:
-		said = append(said, "Only members can see posts and profiles.")
-	case only != nil:
-		said = append(said, "Visitors can see public posts and profiles.")
+	either := func(setting *bool, on, off string) {
+		if setting != nil {
+			said = append(said, map[bool]string{true: on, false: off}[*setting])
+		}
 	}
-	switch restricted := patch.RestrictModerators; {
-	case restricted != nil && *restricted:
-		said = append(said, "Only admins can reset passwords and delete accounts.")
-	case restricted != nil:
-		said = append(said, "Moderators can reset passwords and delete accounts.")
+	either(patch.MembersOnly, "Only members can see posts and profiles.", "Visitors can see public posts and profiles.")
+	either(patch.RestrictModerators, "Only admins can reset passwords and delete accounts.", "Moderators can reset passwords and delete accounts.")
+	either(patch.RequireEmail, "New accounts must confirm an email address.", "An email address is optional.")
+	either(patch.ProofOfWork, "Signing up takes a proof of work.", "Signing up takes no proof of work.")
+	either(patch.ApprovalWhenUnattended, "Sign-ups need approval after a week without moderators.", "Sign-up does not change by itself.")
+	if days := patch.IPDays; days != nil {
+		either(new(*days > 0), "IP addresses are kept for "+count(*days, "day")+".", "IP addresses are not stored.")
 	}
 	if patch.Federation != nil {
 		said = append(said, map[social.FederationMode]string{
@@ -167,12 +211,7 @@ func describeSettings(stored string) string {
 			social.FederationAllowList: "The community federates with the servers that are allowed.",
 		}[*patch.Federation])
 	}
-	switch signed := patch.SignedFetches; {
-	case signed != nil && *signed:
-		said = append(said, "Other servers must sign their requests.")
-	case signed != nil:
-		said = append(said, "Other servers can read public posts without a signature.")
-	}
+	either(patch.SignedFetches, "Other servers must sign their requests.", "Other servers can read public posts without a signature.")
 	if patch.RemoteDays != nil {
 		said = append(said, "Remote posts expire after "+count(*patch.RemoteDays, "day")+".")
 	}
@@ -225,7 +264,7 @@ func describeReport(r social.Report, rules func() []string) social.Report {
 	case social.ReportAppeal:
 		r.Summary = describeAppealed(r.Reason)
 	default:
-		r.Summary = r.Reason
+		r.Summary = strings.TrimSpace(paragraphs(r.Summary, r.Reason))
 	}
 	if r.Outcome != nil {
 		outcome := *r.Outcome
@@ -256,6 +295,7 @@ func describeAppealed(stored string) string {
 	decision := cmp.Or(map[social.Act]string{
 		social.ActWarn: "Warning", social.ActRemove: "Post removed", social.ActMarkSensitive: "Post marked as sensitive",
 		social.ActSilence: "Account silenced", social.ActSuspend: "Account suspended", social.ActRestore: "Restriction lifted",
+		social.ActPurge: "Files destroyed", social.ActDisable: "Account disabled", social.ActSensitive: "All media marked as sensitive",
 		social.ActApprove: "Approval", social.ActRole: "Role changed", social.ActReset: "Password reset link created",
 	}[social.Act(act)], spaced(act))
 	if reason == "" || social.Act(act) == social.ActReset || social.Act(act) == social.ActRole {

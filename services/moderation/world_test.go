@@ -9,10 +9,13 @@ import (
 	"time"
 
 	"grapevine/services/accounts/users"
+	"grapevine/services/content/media"
 	"grapevine/services/content/posts"
+	"grapevine/services/feeds/notify"
 	"grapevine/services/integrations/jobs"
 	"grapevine/services/moderation"
 	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/files"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
@@ -44,6 +47,8 @@ func inWorld(t *testing.T, test func(*world)) {
 		rows.OnChange(rules.Invalidate)
 		w.Service = &moderation.Service{
 			Rows: rows, Users: accounts, Posts: postService, Policy: rules, Jobs: jobs.New(jobs.Config{Rows: rows}), Now: time.Now,
+			Media: media.New(media.Config{Rows: rows, Files: files.New(files.Config{Rows: rows, Blocks: &servicetest.Blocks{}})}),
+			Inbox: notify.New(notify.Config{Rows: rows, Users: accounts}),
 			Ended: func(_ context.Context, user string) { w.ended = append(w.ended, user) },
 		}
 		w.ada, w.mia, w.bob, w.eve = w.signUp("ada"), w.signUp("mia"), w.signUp("bob"), w.signUp("eve")

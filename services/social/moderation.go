@@ -40,16 +40,25 @@ func (s Standing) Hidden() bool { return s == Suspended || s == Pending }
 // MemberQuery selects accounts for moderators. The zero value selects all members.
 type MemberQuery struct {
 	Name  string // a part of the username or the display name
-	State string // active, pending, silenced or suspended
+	State string // active, pending, silenced, suspended, disabled or sensitive
 	Role  Role
 	// Remote selects accounts of other servers instead of members. An exact address in Name finds one either way.
 	Remote bool
 }
 
-// NewReport is the input for reporting a post or an account.
+// Item names something that an account has published, other than a post. At most one field is set.
+type Item struct {
+	Message string `json:"message,omitempty" maxLength:"64" doc:"The ID of a message in a channel."`
+	Channel string `json:"channel,omitempty" maxLength:"128" doc:"The name of a private channel, for its title."`
+	Object  string `json:"object,omitempty" maxLength:"1088" doc:"A file in a bucket, as BUCKET/KEY."`
+	Profile bool   `json:"profile,omitempty" doc:"The display name, bio, fields and pictures of the account."`
+}
+
+// NewReport is the input for reporting an account, a post or an Item.
 type NewReport struct {
-	User    string `json:"user,omitempty" maxLength:"321" doc:"The account, by ID, @name or @name@host. Not needed with post."`
-	Post    string `json:"post,omitempty" maxLength:"64" doc:"The ID of a post that you can see. Moderators get a copy, whatever its visibility."`
+	User string `json:"user,omitempty" maxLength:"321" doc:"The account, by ID, @name or @name@host. Not needed with post."`
+	Post string `json:"post,omitempty" maxLength:"64" doc:"The ID of a post that you can see, or could but for a block. Moderators get a copy, whatever its visibility."`
+	Item
 	Reason  string `json:"reason" minLength:"1" maxLength:"500" doc:"One of the categories spam, legal, violation and other, or a few words of your own."`
 	Comment string `json:"comment,omitempty" maxLength:"2000"`
 	// Rules is a pointer so that reports can be compared.
@@ -82,7 +91,7 @@ const (
 	ReportResolved = "resolved"
 )
 
-// Report is a case for moderators to decide. It is deleted with the account that it is about.
+// Report is a case for moderators to decide. It is deleted with the account that it is about, unless it is a user's open report.
 type Report struct {
 	ID        string    `json:"id"`
 	Kind      string    `json:"kind" enum:"report,held,sign_up,appeal" doc:"report: a user's report. held: a post awaiting approval. sign_up: an account awaiting approval. appeal: an appeal against an action."`
@@ -94,12 +103,15 @@ type Report struct {
 	Reason    string    `json:"reason"`
 	Comment   string    `json:"comment,omitempty"`
 	Post      string    `json:"post,omitempty"`
-	Text      string    `json:"text,omitempty" doc:"The post's text at the time. It is kept while the report is open."`
+	Text      string    `json:"text,omitempty" doc:"The text of the post, item or profile at the time. It is kept while the report is open."`
 	Media     []string  `json:"media,omitempty" nullable:"false" doc:"The paths of the post's media. Moderators can download them while the report is open, even if the author has deleted them."`
 	Job       string    `json:"job,omitempty" doc:"The ID of the job that contains the held post."`
 	Against   string    `json:"against,omitempty" doc:"The ID of the action being appealed."`
 	Assignee  string    `json:"assignee,omitempty" doc:"The ID of the moderator who has taken it on."`
 	Outcome   *Action   `json:"outcome,omitempty" doc:"The action that resolved it."`
+
+	Item
+	ExpiresAt time.Time `json:"expires_at,omitzero" doc:"When its evidence is deleted at the latest. If it is still open, it is then dismissed."`
 
 	HTML string `json:"html,omitempty" doc:"The text as sanitized HTML, if the post had html and is not very long."`
 
@@ -134,11 +146,24 @@ const (
 	ActUnassign      Act = "unassign"
 	ActReopen        Act = "reopen"
 	ActClassify      Act = "classify"
+	ActPurge         Act = "purge"
+	ActDisable       Act = "disable"
+	ActSensitive     Act = "sensitive"
 )
 
 // OnReport reports whether an action concerns only a report, so that the account is not told of it.
 func (a Act) OnReport() bool {
 	return a == ActAssign || a == ActUnassign || a == ActReopen || a == ActClassify
+}
+
+// Restricts reports whether an action stays in force on an account until it ends or is lifted.
+func (a Act) Restricts() bool {
+	return a == ActSilence || a == ActSuspend || a == ActDisable || a == ActSensitive
+}
+
+// Penalizes reports whether an action counts against an account that goes on existing.
+func (a Act) Penalizes() bool {
+	return a.Restricts() || a == ActWarn || a == ActRemove || a == ActMarkSensitive || a == ActPurge
 }
 
 // Other actions that appear in the audit log.
@@ -151,11 +176,12 @@ const (
 	ActRemoveFilter Act = "remove_filter"
 	ActInvite       Act = "invite"
 	ActEndInvite    Act = "end_invite"
+	ActExport       Act = "export"
 )
 
 // NewAction is the input for a moderator action. Key, when not empty, is the Idempotency-Key.
 type NewAction struct {
-	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen,classify" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author, and resolve all users' reports about it. restore: undo all silences and suspensions; with post, its sensitive mark; with the report of an appeal, only the appealed action. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action. assign, unassign: take on a user's report, or give it up. reopen: put it back in the queue. classify: replace its reason."`
+	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen,classify,purge,disable,sensitive" doc:"warn: send a warning. remove: delete a post or an item. purge: also destroy its files on every node, and refuse them from then on. mark_sensitive: act on a post. silence, suspend, disable (it cannot log in), sensitive (all its media are): act on an account, or on a post's author, and resolve all users' reports about it. restore: undo all of these four; with post, its sensitive mark; with the report of an appeal, only the appealed action. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action. assign, unassign: take on a user's report, or give it up. reopen: put it back in the queue. classify: replace its reason."`
 	User   string `json:"user,omitempty" maxLength:"321" doc:"An ID, @name or @name@host."`
 	Post   string `json:"post,omitempty" maxLength:"64"`
 	Report string `json:"report,omitempty" maxLength:"64" doc:"The report to resolve. Without user and post, the action applies to the report's subject."`
@@ -163,6 +189,11 @@ type NewAction struct {
 	Key    string `json:"-"`
 
 	Assignee string `json:"assignee,omitempty" maxLength:"321" doc:"With assign: the moderator who takes the report on, by ID or @name. Defaults to you."`
+
+	Item
+	EndsAt time.Time `json:"ends_at,omitzero" doc:"With silence, suspend, disable and sensitive: when it is lifted automatically."`
+	Only   Act       `json:"only,omitempty" enum:"silence,suspend,disable,sensitive" doc:"With restore: lift only actions of this kind."`
+	Media  string    `json:"media,omitempty" maxLength:"64" doc:"With purge: the ID of the only file to destroy. The others are merely removed."`
 
 	// If Standing is set, restore lifts only that one, and if it is Suspended or Pending,
 	// the action fails with Forbidden unless the account has it.
@@ -174,11 +205,12 @@ type NewAction struct {
 
 // NewBulkAction is the input for an action on several reports. Key, when not empty, is the Idempotency-Key.
 type NewBulkAction struct {
-	Action   Act      `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen" doc:"As in a single action. An account or a post is acted on once, however many of the reports are about it."`
-	Reports  []string `json:"reports" minItems:"1" maxItems:"100" nullable:"false" doc:"The IDs of the reports."`
-	Reason   string   `json:"reason,omitempty" maxLength:"2000" doc:"Shown to each user. Optional only for restore, approve, dismiss, assign, unassign and reopen."`
-	Assignee string   `json:"assignee,omitempty" maxLength:"321" doc:"With assign: the moderator who takes the reports on, by ID or @name. Defaults to you."`
-	Key      string   `json:"-"`
+	Action   Act       `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen,purge,disable,sensitive" doc:"As in a single action. An account or a post is acted on once, however many of the reports are about it."`
+	Reports  []string  `json:"reports" minItems:"1" maxItems:"100" nullable:"false" doc:"The IDs of the reports."`
+	Reason   string    `json:"reason,omitempty" maxLength:"2000" doc:"Shown to each user. Optional only for restore, approve, dismiss, assign, unassign and reopen."`
+	Assignee string    `json:"assignee,omitempty" maxLength:"321" doc:"With assign: the moderator who takes the reports on, by ID or @name. Defaults to you."`
+	Key      string    `json:"-"`
+	EndsAt   time.Time `json:"ends_at,omitzero" doc:"As in a single action."`
 }
 
 // BulkOutcome is what a NewBulkAction did with one report: Action, unless Err is set.
@@ -206,7 +238,7 @@ type ModerationNote struct {
 // Action is an entry of the audit log. It is kept permanently.
 type Action struct {
 	ID            string    `json:"id"`
-	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite, set_emoji, remove_emoji, announce, change_announcement, remove_announcement, suspend_domain, limit_domain, allow_domain, set_domain_rule, remove_domain_rule, import_domain_rules."`
+	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite, set_emoji, remove_emoji, announce, change_announcement, remove_announcement, suspend_domain, limit_domain, allow_domain, set_domain_rule, remove_domain_rule, import_domain_rules, add_sign_up_rule, remove_sign_up_rule, import_sign_up_rules, export."`
 	CreatedAt     time.Time `json:"created_at"`
 	Moderator     string    `json:"moderator" doc:"The ID of the moderator, or \"operator\"."`
 	ModeratorName string    `json:"moderator_name,omitempty" doc:"Its username at the time."`
@@ -223,7 +255,19 @@ type Action struct {
 	Assignee     string `json:"assignee,omitempty" doc:"The ID of the moderator to whom another has assigned a report."`
 	AssigneeName string `json:"assignee_name,omitempty" doc:"Its username at the time."`
 
-	Undoes string `json:"undoes,omitempty" doc:"If it granted an appeal: the ID of the appealed action."`
+	Undoes string `json:"undoes,omitempty" doc:"If it granted an appeal, or an action has reached its end: the ID of that action."`
+
+	Item
+	EndsAt time.Time `json:"ends_at,omitzero" doc:"When it is lifted automatically."`
+	Purged *Purged   `json:"purged,omitempty"`
+}
+
+// Purged says what a purge has destroyed, and where that remains.
+type Purged struct {
+	Files   int       `json:"files" doc:"The number of files, including copies in other posts, profiles, buckets and reports."`
+	Since   time.Time `json:"since" doc:"When the first was stored. Backups that were made by hand since then may hold it."`
+	Backups []string  `json:"backups" nullable:"false" doc:"The scheduled backups that hold it, or that could not be checked."`
+	Warning string    `json:"warning,omitempty" doc:"Present if the scheduled backups could not be listed."`
 }
 
 // SignUpMode says who may sign up.
@@ -246,6 +290,11 @@ type Settings struct {
 
 	RestrictModerators bool `json:"restrict_moderators,omitempty" doc:"Only admins can reset passwords and delete accounts. Moderators can still reject sign-ups."`
 
+	RequireEmail           bool `json:"require_email,omitempty" doc:"A new account works only once its email address is confirmed. This needs email to be set up."`
+	ProofOfWork            bool `json:"proof_of_work,omitempty" doc:"Signing up takes a solved ALTCHA challenge. Mastodon apps send people to the web app for it."`
+	IPDays                 int  `json:"ip_days,omitempty" doc:"For how many days the IP addresses of sign-ups and logins are kept for admins. Absent means that none are stored."`
+	ApprovalWhenUnattended bool `json:"approval_when_unattended,omitempty" doc:"Open sign-up changes to approval once no moderator or admin has been seen for a week."`
+
 	Federation       FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"With which other servers the community exchanges posts: none, all that are not suspended, or those that are allowed. Absent means off."`
 	FederationDomain string         `json:"federation_domain,omitempty" doc:"The host by which other servers know the community. It is recorded when federation is first turned on, and never changes."`
 	HandleDomain     string         `json:"handle_domain,omitempty" doc:"The domain in members' addresses, if it is not federation_domain. Only a community that has taken over another server can have one."`
@@ -261,6 +310,11 @@ type SettingsPatch struct {
 	MembersOnly   *bool       `json:"members_only,omitempty"`
 
 	RestrictModerators *bool `json:"restrict_moderators,omitempty"`
+
+	RequireEmail           *bool `json:"require_email,omitempty"`
+	ProofOfWork            *bool `json:"proof_of_work,omitempty"`
+	IPDays                 *int  `json:"ip_days,omitempty" minimum:"0" maximum:"365"`
+	ApprovalWhenUnattended *bool `json:"approval_when_unattended,omitempty"`
 
 	Federation    *FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"Needs an https --public-url, and excludes members_only."`
 	SignedFetches *bool           `json:"signed_fetches,omitempty"`
@@ -310,4 +364,8 @@ const (
 	MaxModerationNotes = 100
 	// NewcomerMentions is the number of accounts that a new account may mention without review.
 	NewcomerMentions = 5
+	// AppealDays is for how many days the evidence for an action is kept, in case it is appealed.
+	AppealDays = 30
+	// EvidenceDays is for how many days an open report or appeal keeps its evidence.
+	EvidenceDays = 180
 )

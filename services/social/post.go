@@ -71,6 +71,7 @@ type Post struct {
 
 	QuotePolicy  QuotePolicy  `json:"quote_policy,omitempty" enum:"followers,nobody" doc:"Who may quote this public or unlisted post, besides its author. Absent means everyone."`
 	MissingQuote MissingQuote `json:"-"`
+	ReplyPolicy  ReplyPolicy  `json:"reply_policy,omitempty" enum:"followers,mentioned" doc:"Who may reply, besides its author and the accounts that it mentions. Absent means everyone who sees it."`
 
 	Entities      []Entity      `json:"entities,omitempty" nullable:"false" doc:"The mentions, hashtags and links in the text, in order and without overlaps. Offsets count code points, not bytes or UTF-16 units. An entity's text is [...text].slice(start, end).join('') in JavaScript, String(String.UnicodeScalarView(Array(text.unicodeScalars)[start..<end])) in Swift, text.substring(text.offsetByCodePoints(0, start), text.offsetByCodePoints(0, end)) in Java, string([]rune(text)[start:end]) in Go and text[start:end] in Python."`
 	ReplyTo       string        `json:"reply_to,omitempty" doc:"The ID of the post that this is a reply to. Absent if you may not see that post, or if it was deleted."`
@@ -125,6 +126,7 @@ type NewPost struct {
 	Language       string   `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR."`
 
 	QuotePolicy QuotePolicy `json:"quote_policy,omitempty" enum:"public,followers,nobody" doc:"Who may quote the post, besides you. If omitted, your default applies. Others can never quote a followers-only or direct post."`
+	ReplyPolicy ReplyPolicy `json:"reply_policy,omitempty" enum:"anyone,followers,mentioned" doc:"Who may reply. You and the accounts that you mention always can. If omitted, your default applies."`
 
 	LocalOnly bool `json:"local_only,omitempty" doc:"Keeps the post from other servers. Replies to such a post, and quotes of it, are always local-only."`
 
@@ -170,6 +172,7 @@ type PostingDefaults struct {
 	Sensitive  bool       `json:"sensitive"`
 
 	QuotePolicy QuotePolicy `json:"quote_policy,omitempty" enum:"followers,nobody" doc:"Who may quote your posts. Absent means everyone."`
+	ReplyPolicy ReplyPolicy `json:"reply_policy,omitempty" enum:"followers,mentioned" doc:"Who may reply to your posts. Absent means everyone."`
 	LocalOnly   bool        `json:"local_only,omitempty" doc:"Keeps your posts from other servers, except direct posts and replies to their accounts."`
 }
 
@@ -180,6 +183,7 @@ type PostingDefaultsPatch struct {
 	Sensitive  *bool       `json:"sensitive,omitempty"`
 
 	QuotePolicy *QuotePolicy `json:"quote_policy,omitempty" enum:"public,followers,nobody"`
+	ReplyPolicy *ReplyPolicy `json:"reply_policy,omitempty" enum:"anyone,followers,mentioned"`
 	LocalOnly   *bool        `json:"local_only,omitempty"`
 }
 
@@ -244,6 +248,8 @@ type PostViewer struct {
 	Muted      bool `json:"muted,omitempty" doc:"You have muted the thread of the post."`
 
 	QuoteDenied bool `json:"quote_denied,omitempty" doc:"The post's quote_policy excludes you."`
+	ReplyDenied bool `json:"reply_denied,omitempty" doc:"The post's reply_policy excludes you."`
+	Hidden      bool `json:"hidden,omitempty" doc:"In a thread: you have hidden this reply from others."`
 }
 
 // PostPatch changes the fields of a post that are not nil.

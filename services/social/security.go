@@ -34,9 +34,12 @@ type MailMessage struct {
 	Path     string // of the page that takes the code
 	Action   Act    // of MailModerated
 	Reason   string
-	// About is what the Action applied to: ReportSignUp, ReportHeld, ReportAppeal, "post", or "" for the account.
+	// About is what the Action applied to: ReportSignUp, ReportHeld, ReportAppeal, "post", "item", "end", or "" for the account.
 	// For MailSecurity it is what has changed.
-	About string
+	About  string
+	EndsAt time.Time `json:",omitzero"` // of the Action
+	// Waiting has the number of open reports of each kind, for MailStaff.
+	Waiting map[string]int `json:",omitempty"`
 	// Languages are those of the recipient.
 	Languages Languages
 	// Once, if not empty, makes the cluster send only the first of the messages with this value.
@@ -45,8 +48,9 @@ type MailMessage struct {
 
 // Mailbox is where an account gets e-mail, and in which languages. Address is empty unless it is confirmed.
 type Mailbox struct {
-	Address   string
-	Languages Languages
+	Address     string
+	Unconfirmed string
+	Languages   Languages
 }
 
 // The templates of e-mail.
@@ -55,6 +59,7 @@ const (
 	MailReset     = "reset"
 	MailModerated = "moderated"
 	MailSecurity  = "security"
+	MailStaff     = "staff"
 )
 
 // ApplicationKey describes a key with which an application reads the change feed.

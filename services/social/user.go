@@ -29,6 +29,11 @@ type User struct {
 	Role         Role     `json:"role,omitempty" enum:"admin,moderator,member" doc:"Absent means member."`
 	Standing     Standing `json:"standing,omitempty" enum:"silenced,suspended,pending" doc:"silenced: only followers see its activity. pending: its sign-up is awaiting approval. Only moderators can see suspended and pending accounts."`
 
+	// Only moderators and the account itself are shown these three.
+	Disabled    bool `json:"disabled,omitempty" doc:"For moderators: the account cannot log in, but stays visible."`
+	Sensitive   bool `json:"sensitive,omitempty" doc:"For moderators: all its media are shown as sensitive."`
+	Unconfirmed bool `json:"unconfirmed,omitempty" doc:"It is pending at least until its email address is confirmed."`
+
 	Undiscoverable bool `json:"undiscoverable,omitempty" doc:"Whether the account is excluded from suggestions and the directory of Mastodon apps, and its posts from trending posts."`
 	Unindexed      bool `json:"unindexed,omitempty" doc:"Whether its posts are excluded from other people's search results. The account can still be found."`
 	PrivateFollows bool `json:"private_follows,omitempty" doc:"Whether only the account can list its followers, follows and friends. Their numbers are public."`
@@ -80,6 +85,7 @@ type NewUser struct {
 	Invite      string // the code of an invitation
 	Reason      string // for moderators who approve sign-ups
 	Language    string // the default language of its posts
+	Proof       string // a solved Challenge
 	// Key makes the sign-up safe to repeat: the same key and password lead to the same
 	// account. It has at most MaxKey bytes; empty means none.
 	Key string
@@ -115,6 +121,7 @@ type Notice struct {
 	Reason      string    `json:"reason,omitempty"`
 	Post        string    `json:"post,omitempty"`
 	Excerpt     string    `json:"excerpt,omitempty" doc:"Identifies a post that was removed or rejected: its first 140 characters, or its attachments if it had no text."`
+	EndsAt      time.Time `json:"ends_at,omitzero" doc:"When the action is lifted automatically."`
 }
 
 // The kinds of a Notice.

@@ -10,7 +10,7 @@ import (
 type Webhook struct {
 	ID          string   `json:"id"`
 	URL         string   `json:"url"`
-	Events      []string `json:"events" nullable:"false" doc:"The events to send: notification kinds, * for all but sign_up, report and warning, message:CHANNEL for a channel's messages, post.updated, post.deleted, or (for operators) post."`
+	Events      []string `json:"events" nullable:"false" doc:"The events to send: notification kinds, * for all but sign_up, report and warning, message:CHANNEL for a channel's messages, post.updated, post.deleted, report.created, action.created, or (for operators) post."`
 	Description string   `json:"description,omitempty"`
 	Enabled     bool     `json:"enabled" doc:"Whether events are sent. A receiver that answers 410 Gone disables its webhook."`
 	Reason      string   `json:"disabled_reason,omitempty" doc:"Why it is disabled."`
@@ -59,6 +59,9 @@ const (
 	PostEdited  = "post.updated"
 	PostRemoved = "post.deleted"
 
+	ReportCreated = "report.created" // of any kind; only for staff
+	ActionCreated = "action.created" // an entry of the audit log; only for staff
+
 	EveryNotification = "*"        // stands for all kinds of notification
 	MessageEvent      = "message:" // followed by the name of a channel
 	WebhookTest       = "test"     // made on request
@@ -68,7 +71,7 @@ const (
 // Idempotency-Key: registering again with the same key returns the first webhook.
 type NewWebhook struct {
 	URL         string   `json:"url" minLength:"1" maxLength:"2048" doc:"An http or https URL of a public host, unless the operator set webhook-allow-private. No user, password or fragment."`
-	Events      []string `json:"events" minItems:"1" maxItems:"32" nullable:"false" doc:"Kinds of notification (any kind of a Notification), * for all but sign_up, report and warning, message:CHANNEL for the messages of a channel, post.updated and post.deleted. Operator webhooks can also use post, but only the kinds that are public."`
+	Events      []string `json:"events" minItems:"1" maxItems:"32" nullable:"false" doc:"Kinds of notification (any kind of a Notification), * for all but sign_up, report and warning, message:CHANNEL for the messages of a channel, post.updated and post.deleted. Moderators and operators also get report.created and action.created. Operator webhooks can also use post, but only the kinds that are public."`
 	Description string   `json:"description,omitempty" maxLength:"200"`
 	Key         string   `json:"-"`
 }

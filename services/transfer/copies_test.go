@@ -34,7 +34,8 @@ var notCarried = map[string]map[string]string{
 		"post.quoted": "another post", "post.reposted": "another post", "post.reply_to_author": "of another post",
 		"post.repost_of": "reposts are copied as such", "post.entities": "follow from the text",
 		"post.missing_parent": "is about what has reached this community",
-		"post.card":           "is fetched from the link", "user.origin.emoji.category": "other servers send none", "post.origin.emoji.category": "other servers send none",
+		"user.disabled":       "only for moderators", "user.sensitive": "only for moderators", "user.unconfirmed": "only for moderators",
+		"post.card": "is fetched from the link", "user.origin.emoji.category": "other servers send none", "post.origin.emoji.category": "other servers send none",
 		"post.media.remote_url": "members' files have none", "post.media.unavailable": "members' files never are",
 	},
 	"import": {
@@ -271,7 +272,7 @@ func fillEveryField(s *simcluster.Simulation, ada, bob *simcluster.Account, befo
 	do(ada, "POST", "/v1/users/me/import", `{"type":"grapevine-export","version":1}`+"\n"+`{"type":"post",`+string(schema.Document(earlier))[1:])
 	theirs := do(bob, "POST", "/v1/posts", object{"text": "theirs"})
 	first := do(ada, "POST", "/v1/posts", object{
-		"text": "#tea for @bob", "content_warning": "hot", "sensitive": true, "quote": theirs, "language": "en", "quote_policy": "followers", "local_only": true,
+		"text": "#tea for @bob", "content_warning": "hot", "sensitive": true, "quote": theirs, "language": "en", "quote_policy": "followers", "reply_policy": "followers", "local_only": true,
 		"media": []string{do(ada, "POST", "/v1/media?description=dark", picture.String())},
 	})
 	const wav = "RIFF\x2c\x01\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00data\x08\x01\x00\x00" // 264 samples

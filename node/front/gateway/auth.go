@@ -67,7 +67,7 @@ func (x *Exchange) Revoked(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, x.gateway.cfg.Timeout)
 	defer cancel()
 	_, err := x.authenticate(ctx)
-	return social.KindOf(err) == social.Unauthenticated
+	return social.KindOf(err) == social.Unauthenticated || social.KindOf(err) == social.Forbidden // the account was disabled
 }
 
 // IsOperator reports whether the request has the operator token.

@@ -79,6 +79,7 @@ var causes = []struct {
 	{store.ErrUnavailable, Unavailable, true, "no owner of the data can be reached; try again later or try another node"},
 	{store.ErrNotFound, NotFound, false, "not found"},
 	{store.ErrExists, Conflict, false, "it already exists"},
+	{store.ErrPurged, Forbidden, false, "this community does not allow the file"},
 	{store.ErrTooLarge, TooLarge, false, "the write is too large"},
 	{store.ErrEngineClosed, Unavailable, false, "the node is shutting down; try another node"},
 	{context.DeadlineExceeded, Unavailable, false, "the owners of the data did not answer in time; try again later"},

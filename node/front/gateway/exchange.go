@@ -96,12 +96,15 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	x.front.Serve(x)
 }
 
-// checkOpen applies Config.Revoked and Config.Closed.
+// checkOpen applies Config.Revoked, Config.Refuses and Config.Closed.
 func (x *Exchange) checkOpen() error {
 	if revoked := x.gateway.cfg.Revoked; revoked != nil && revoked() {
 		if path := x.Request.URL.Path; path != "/healthz" && path != "/readyz" && path != "/metrics" {
 			return NewError(Revoked, "", "this node was revoked, and no longer serves the community; try another node")
 		}
+	}
+	if refuses := x.gateway.cfg.Refuses; refuses != nil && refuses(x.Request.Context()) && !x.policy.Exempt && !x.IsOperator() {
+		return NewError(Forbidden, "", "this community has blocked your network")
 	}
 	closed := x.gateway.cfg.Closed
 	if closed == nil {

@@ -45,6 +45,8 @@ type Config struct {
 	// Closed, if not nil, returns why the node refuses requests, or "". Exempt requests, the operator's
 	// and those for /v1/cluster are served anyway.
 	Closed func() string
+	// Refuses, if not nil, reports whether a request's client has no access. Exempt requests and the operator's are served anyway.
+	Refuses func(context.Context) bool
 	// Revoked, if not nil, reports whether the node is barred from its cluster. It then serves only probes and metrics.
 	Revoked func() bool
 	// MaxInFlight limits the requests served at once and, separately, the requests whose bodies are

@@ -14,25 +14,25 @@ import (
 // adminPage is the default number of accounts or reports on a page. It is also the most that services return.
 const adminPage pageSize = social.MaxPage
 
-// adminAccount is Mastodon's Admin::Account. Moderators see no email or IP addresses.
+// adminAccount is Mastodon's Admin::Account. Nobody sees email addresses, and only admins IP addresses.
 type adminAccount struct {
-	ID            string    `json:"id"`
-	Username      string    `json:"username"`
-	Domain        *string   `json:"domain"`
-	CreatedAt     time.Time `json:"created_at"`
-	Email         string    `json:"email"`
-	IP            *string   `json:"ip"`
-	IPs           none      `json:"ips"`
-	Locale        string    `json:"locale"`
-	InviteRequest *string   `json:"invite_request"`
-	Role          role      `json:"role"`
-	Confirmed     bool      `json:"confirmed"` // an account works without a confirmed address
-	Approved      bool      `json:"approved"`
-	Disabled      bool      `json:"disabled"`
-	Sensitized    bool      `json:"sensitized"`
-	Silenced      bool      `json:"silenced"`
-	Suspended     bool      `json:"suspended"`
-	Account       *account  `json:"account"`
+	ID            string          `json:"id"`
+	Username      string          `json:"username"`
+	Domain        *string         `json:"domain"`
+	CreatedAt     time.Time       `json:"created_at"`
+	Email         string          `json:"email"`
+	IP            *string         `json:"ip"`
+	IPs           []social.UsedIP `json:"ips"`
+	Locale        string          `json:"locale"`
+	InviteRequest *string         `json:"invite_request"`
+	Role          role            `json:"role"`
+	Confirmed     bool            `json:"confirmed"` // also if it works without that
+	Approved      bool            `json:"approved"`
+	Disabled      bool            `json:"disabled"`
+	Sensitized    bool            `json:"sensitized"`
+	Silenced      bool            `json:"silenced"`
+	Suspended     bool            `json:"suspended"`
+	Account       *account        `json:"account"`
 }
 
 // The permissions of Mastodon that a role can have here.
@@ -40,6 +40,7 @@ const (
 	viewAuditLog        = 0x4
 	manageReports       = 0x10
 	manageSettings      = 0x40
+	manageBlocks        = 0x80
 	manageTaxonomies    = 0x100
 	manageAppeals       = 0x200
 	manageUsers         = 0x400
@@ -53,7 +54,7 @@ const (
 	deleteUserData      = 0x80000
 
 	moderatorMay = viewAuditLog | manageReports | manageTaxonomies | manageAppeals | manageUsers | manageInvites | inviteUsers | deleteUserData
-	adminMay     = moderatorMay | manageSettings | manageRules | manageAnnouncements | manageEmoji | manageRoles | manageUserAccess
+	adminMay     = moderatorMay | manageSettings | manageBlocks | manageRules | manageAnnouncements | manageEmoji | manageRoles | manageUserAccess
 )
 
 func renderRole(r social.Role) role {
@@ -80,8 +81,8 @@ func (f *Front) adminAccountRoutes() {
 	} {
 		f.handle(r.pattern, member, write, func(c *call) (any, error) { return c.changeStanding(r.act, r.on) })
 	}
-	for _, verb := range []string{"enable", "unsensitive"} { // no account is disabled or sensitive
-		f.handle("POST"+path+"/{id}/"+verb, member, write, func(c *call) (any, error) { return c.adminAccount() })
+	for verb, act := range map[string]social.Act{"enable": social.ActDisable, "unsensitive": social.ActSensitive} {
+		f.handle("POST"+path+"/{id}/"+verb, member, write, func(c *call) (any, error) { return c.lift(act) })
 	}
 }
 
@@ -114,7 +115,7 @@ func (c *call) listAdminAccountsV1() (any, error) {
 	}
 	q := moderation.AccountQuery{
 		Active:  in.Active || !in.Pending && !in.Silenced && !in.Suspended, // Mastodon's default in this version
-		Pending: in.Pending, Silenced: in.Silenced, Suspended: in.Suspended, Remote: in.Remote, Nobody: in.Disabled || in.Sensitized,
+		Pending: in.Pending, Silenced: in.Silenced, Suspended: in.Suspended, Remote: in.Remote, Disabled: in.Disabled, Sensitive: in.Sensitized,
 	}
 	if in.Staff {
 		q.Roles = staffRoles
@@ -145,7 +146,7 @@ func (c *call) listAdminAccountsV2() (any, error) {
 	}
 	q := moderation.AccountQuery{
 		Active: in.Status == "active", Pending: in.Status == "pending", Silenced: in.Status == "silenced", Suspended: in.Status == "suspended",
-		Remote: in.Origin == "remote", Nobody: in.Origin == "local" && in.Domain != "" || in.Status == "disabled" || in.Status == "sensitized",
+		Remote: in.Origin == "remote", Nobody: in.Origin == "local" && in.Domain != "", Disabled: in.Status == "disabled", Sensitive: in.Status == "sensitized",
 	}
 	q.Roles = slices.DeleteFunc([]social.Role{social.RoleMember, social.RoleModerator, social.RoleAdmin}, func(r social.Role) bool {
 		return in.Permissions != "" && r == social.RoleMember || len(in.RoleIDs) > 0 && !slices.Contains(in.RoleIDs, renderRole(r).ID)
@@ -154,16 +155,17 @@ func (c *call) listAdminAccountsV2() (any, error) {
 }
 
 func (c *call) listAdminAccounts(in accountFilters, q moderation.AccountQuery) (any, error) {
-	switch {
-	case in.Email != "":
+	if in.Email != "" {
 		return nil, social.InvalidField("email", "moderators do not see email addresses on this server; search by username")
-	case in.IP != "":
-		return nil, social.InvalidField("ip", "this server does not store IP addresses; search by username")
 	}
 	q.Username, q.DisplayName, q.Domain = c.localName(in.Username), in.DisplayName, in.Domain
 	q.Remote = q.Remote || q.Domain != "" || strings.Contains(q.Username, "@")
 	found, err := pageByID(c, adminPage, func(a moderation.Account) string { return a.ID }, func(pageReq social.PageRequest) (social.Page[moderation.Account], error) {
 		pageReq.Limit = min(pageReq.Limit, social.MaxPage)
+		if in.IP != "" {
+			all, err := c.f.Moderation.AccountsAt(c.ctx, c.who, in.IP, q)
+			return social.Page[moderation.Account]{Items: all}, err
+		}
 		return c.f.Moderation.Accounts(c.ctx, c.who, q, pageReq)
 	})
 	if err != nil {
@@ -186,8 +188,11 @@ func (c *call) adminAccounts(found []moderation.Account, people map[string]perso
 		username, domain, _ := strings.Cut(a.Username, "@")
 		all[i] = &adminAccount{
 			ID: a.ID, Username: username, Domain: nullable(domain), CreatedAt: a.CreatedAt, Locale: "en", InviteRequest: nullable(a.Request), Role: renderRole(a.Role),
-			Confirmed: true, Approved: a.Standing != social.Pending, Silenced: a.Silenced, Suspended: a.Standing == social.Suspended,
-			Account: c.renderAccount(people[a.ID]),
+			Confirmed: !a.Unconfirmed, Approved: !a.Applicant, Silenced: a.Silenced, Suspended: a.Standing == social.Suspended,
+			Disabled: a.Disabled, Sensitized: a.Sensitive, IPs: append([]social.UsedIP{}, a.IPs...), Account: c.renderAccount(people[a.ID]),
+		}
+		if len(a.IPs) > 0 {
+			all[i].IP = &a.IPs[0].IP
 		}
 	}
 	return all, nil
@@ -223,6 +228,18 @@ func (c *call) changeStanding(act social.Act, on social.Standing) (any, error) {
 	return c.adminAccount()
 }
 
+// lift undoes disable or sensitive for the account in the path, and returns it.
+func (c *call) lift(act social.Act) (any, error) {
+	a, err := c.adminAccount()
+	if err != nil || act == social.ActDisable && !a.Disabled || act == social.ActSensitive && !a.Sensitized {
+		return a, err
+	}
+	if _, err = c.f.Moderation.Act(c.ctx, c.who, social.NewAction{Action: social.ActRestore, User: a.ID, Only: act}); err != nil {
+		return nil, err
+	}
+	return c.adminAccount()
+}
+
 func (c *call) actOnAccount() (any, error) {
 	in := struct {
 		Type   string `param:"type"`
@@ -235,12 +252,12 @@ func (c *call) actOnAccount() (any, error) {
 		return nil, err
 	}
 	target, err := c.adminAccount()
-	act := map[string]social.Act{"none": social.ActWarn, "silence": social.ActSilence, "suspend": social.ActSuspend}[in.Type]
+	act := map[string]social.Act{"none": social.ActWarn, "silence": social.ActSilence, "suspend": social.ActSuspend, "disable": social.ActDisable, "sensitive": social.ActSensitive}[in.Type]
 	switch {
 	case err != nil:
 		return nil, err
 	case act == "":
-		return nil, social.InvalidField("type", "must be none, silence or suspend; this server does not support disable and sensitive")
+		return nil, social.InvalidField("type", "must be none, sensitive, disable, silence or suspend")
 	case in.Preset != "":
 		return nil, social.InvalidField("warning_preset_id", "this server has no warning presets; send text instead")
 	}

@@ -167,9 +167,11 @@ func (c *call) reportedPosts(found []social.Report) ([]*social.Post, error) {
 		if r.Post != "" {
 			posts[i], seen = seen[0], seen[1:]
 		}
-		if posts[i] == nil && r.Text != "" {
+		// The copy stands in for a post that is hidden, deleted or edited since, and for anything else that is not in the account.
+		if (posts[i] == nil || posts[i].UpdatedAt().After(r.CreatedAt)) && len(r.Text)+len(r.Media) > 0 && !r.Profile {
+			id := cmp.Or(r.Post, r.Message, r.ID)
 			posts[i] = &social.Post{
-				ID: r.Post, Author: r.User, CreatedAt: social.TimeOf(r.Post), Visibility: social.Followers,
+				ID: id, Author: r.User, CreatedAt: social.TimeOf(id), Visibility: social.Followers,
 				Text: r.Text, HTML: r.HTML, Entities: text.Resolve(text.Entities(r.Text), nil),
 			}
 		}
@@ -193,7 +195,11 @@ func (c *call) accountsIn(reports []social.Report, people map[string]person) (ma
 	for _, r := range reports {
 		for _, id := range []string{r.User, r.Reporter} {
 			if !slices.ContainsFunc(found, func(a moderation.Account) bool { return a.ID == id }) {
-				found = append(found, moderation.Account{User: social.User{ID: id, Username: "deleted", DisplayName: "Deleted account", CreatedAt: social.TimeOf(id)}})
+				name := "deleted"
+				if id == r.User {
+					name = r.Username
+				}
+				found = append(found, moderation.Account{User: social.User{ID: id, Username: name, DisplayName: "Deleted account", CreatedAt: social.TimeOf(id)}})
 			}
 		}
 	}

@@ -44,6 +44,7 @@ func TestRunningACommunityFromAnApp(t *testing.T) {
 	t.Run("members read announcements and react", func(t *testing.T) { testAnnouncements(t, c) })
 	t.Run("moderators are told of a report, and handle it", func(t *testing.T) { testReports(t, c) })
 	t.Run("moderators act on accounts", func(t *testing.T) { testAccountActions(t, c) })
+	t.Run("admins block sign-ups, also through apps", func(t *testing.T) { testSignUpBlocks(t, c) })
 	t.Run("moderators are told of sign-ups, and decide on them", func(t *testing.T) { testSignUps(t, c) })
 }
 
@@ -141,7 +142,13 @@ func testAccountActions(t *testing.T, c *cluster) {
 	mia.get("/api/v2/admin/accounts?role_ids[]=-99&username=OFF").has("*.id", ada.id, "0.email", "")
 	mia.get("/api/v2/admin/accounts?origin=remote").has("#", 0)
 	mia.try("GET", adminAccounts+"?email=a@example.org", nil).is(422)
-	mia.try("POST", one+"/action", object{"type": "disable"}).is(422)
+	mia.try("POST", one+"/action", object{"type": "banish"}).is(422)
+	for _, action := range []string{"sensitive", "disable"} {
+		mia.post(one+"/action", object{"type": action})
+	}
+	mia.get("/api/v2/admin/accounts?status=disabled").has("*.id", ada.id, "0.sensitized", true)
+	mia.post(one+"/enable", nil).has("disabled", false, "sensitized", true)
+	mia.post(one+"/unsensitive", nil).has("sensitized", false)
 	mia.try("POST", adminAccounts+"/"+mia.id+"/action", object{"type": "none"}).is(403)
 	for _, verb := range []string{"approve", "reject", "unsuspend"} {
 		mia.try("POST", one+"/"+verb, nil).is(403)

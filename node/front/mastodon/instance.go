@@ -38,7 +38,8 @@ func (f *Front) instanceRoutes() {
 // community holds the settings that admins have made.
 type community struct {
 	social.Community
-	signUp social.SignUpMode
+	signUp    social.SignUpMode
+	signUpURL *string // set if apps cannot sign up by themselves
 }
 
 // withCommunity returns a handler that reads the community first.
@@ -52,7 +53,11 @@ func withCommunity(serve func(*call, community) (any, error)) handler {
 		if err != nil {
 			return nil, err
 		}
-		return serve(c, community{about, settings.SignUp})
+		var form string
+		if settings.ProofOfWork {
+			form = c.base + "/join"
+		}
+		return serve(c, community{about, settings.SignUp, nullable(form)})
 	}
 }
 
@@ -187,7 +192,7 @@ func (c *call) instanceV2(about community) (any, error) {
 		"thumbnail": c.thumbnail(about), "icon": none{}, "rules": about.rules(), "configuration": configuration,
 		"usage":         object{"users": object{"active_month": totals.Active}},
 		"contact":       object{"email": about.email(site), "account": contact},
-		"registrations": object{"enabled": about.open(), "approval_required": about.signUp == social.SignUpApproval, "reason_required": false, "message": nil},
+		"registrations": object{"enabled": about.open(), "approval_required": about.signUp == social.SignUpApproval, "reason_required": false, "message": nil, "url": about.signUpURL},
 	}, err
 }
 

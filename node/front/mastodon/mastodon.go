@@ -135,6 +135,8 @@ func (f *Front) routes() {
 	f.adminReportRoutes()
 	f.domainBlockRoutes()
 	f.adminDomainRoutes()
+	f.adminSignUpRoutes()
+	f.handle("POST /api/v1/admin/measures", member, "admin:read", (*call).measures)
 	f.announcementRoutes()
 	f.unsupportedRoutes()
 

@@ -29,8 +29,8 @@ type accountWarning struct {
 // The iOS app cannot decode the actions delete_statuses and mark_statuses_as_sensitive, and then shows no
 // notifications at all. So these are plain warnings, whose text says what was done.
 var (
-	warningActions = map[social.Act]string{social.ActSilence: "silence", social.ActSuspend: "suspend"}
-	warningTexts   = map[social.Act]string{social.ActRemove: "Your post was removed.", social.ActMarkSensitive: "Your post was marked as sensitive."}
+	warningActions = map[social.Act]string{social.ActSilence: "silence", social.ActSuspend: "suspend", social.ActDisable: "disable", social.ActSensitive: "sensitive"}
+	warningTexts   = map[social.Act]string{social.ActRemove: "Your post was removed.", social.ActPurge: "Your post was removed.", social.ActMarkSensitive: "Your post was marked as sensitive."}
 )
 
 func warningText(n *social.Notice) string {

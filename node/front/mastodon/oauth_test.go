@@ -232,7 +232,8 @@ func TestEveryRouteThatTakesATokenEnforcesAScope(t *testing.T) {
 			continue
 		}
 		method, path, _ := strings.Cut(pattern, " ")
-		if !slices.Contains(social.AllScopes(), need) || method != "GET" && need != "profile" && social.Scopes("read admin:read").Include(need) {
+		reads := method == "GET" || strings.HasSuffix(path, "/admin/measures") || strings.HasSuffix(path, "_blocks/test")
+		if !slices.Contains(social.AllScopes(), need) || !reads && need != "profile" && social.Scopes("read admin:read").Include(need) {
 			t.Errorf("%s needs the scope %q", pattern, need)
 			continue
 		}

@@ -116,6 +116,8 @@ func (v *validationError) addError(err error) {
 		field, code = "locale", "ERR_INCLUSION"
 	case e.Kind == social.Conflict:
 		code = "ERR_TAKEN"
+	case errors.Is(e, social.ErrAddressRefused):
+		code = "ERR_BLOCKED"
 	case errors.Is(e, users.ErrReserved):
 		code = "ERR_RESERVED"
 	case errors.Is(e, users.ErrTooShort):

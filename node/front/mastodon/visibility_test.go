@@ -114,6 +114,12 @@ var visibilityRules = []visibilityRule{
 	{hiddenThing, "PUT", "admin/domain_blocks/{id}", "severity=silence"},
 	{hiddenThing, "PATCH", "admin/domain_blocks/{id}", "severity=silence"},
 	{hiddenThing, "DELETE", "admin/domain_blocks/{id}, admin/domain_allows/{id}", ""},
+	{nothing, "GET", "admin/ip_blocks, admin/email_domain_blocks, admin/canonical_email_blocks", ""},
+	{nothing, "POST", "admin/ip_blocks, admin/email_domain_blocks, admin/canonical_email_blocks, admin/canonical_email_blocks/test, admin/measures", "email=a@b.example"},
+	{hiddenThing, "GET", "admin/ip_blocks/{id}, admin/email_domain_blocks/{id}, admin/canonical_email_blocks/{id}", ""},
+	{hiddenThing, "DELETE", "admin/ip_blocks/{id}, admin/email_domain_blocks/{id}, admin/canonical_email_blocks/{id}", ""},
+	{hiddenThing, "PUT", "admin/ip_blocks/{id}", ""},
+	{hiddenThing, "PATCH", "admin/ip_blocks/{id}", ""},
 
 	// These have the same reply for everyone.
 	{nothing, "GET", "custom_emojis", ""},
@@ -306,7 +312,9 @@ func (w *secrets) check(t *testing.T, name string, rule visibilityRule, path str
 	default:
 		wantStatus, want := ask(unused)
 		for _, s := range w.all {
-			if !slices.Contains(s.readers, name) {
+			if path == "/api/v1/reports" && s.post && slices.Contains(s.readers, "visitor") {
+				ask(s.id) // a block does not prevent reports, but they must show nothing
+			} else if !slices.Contains(s.readers, name) {
 				if status, got := ask(s.id); status != wantStatus || got != want {
 					t.Errorf("%s %s tells %s that %s exists: %d %s, and for an unused id %d %s", rule.method, path, name, s.mark, status, got, wantStatus, want)
 				}

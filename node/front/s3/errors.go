@@ -45,6 +45,8 @@ func (g *Gateway) s3Error(err error, bucket, upload string) error {
 		return s3err.GetEntityTooSmallErr(0, objects.MinPart)
 	case errors.Is(err, objects.ErrLongKey):
 		return s3err.GetKeyTooLongErr(social.MaxObjectKey+1, social.MaxObjectKey)
+	case errors.Is(err, store.ErrPurged):
+		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	case errors.Is(err, files.ErrTooLarge):
 		return s3err.GetEntityTooLargeErr(maxObject+1, maxObject)
 	case errors.Is(err, files.ErrTooSlow):

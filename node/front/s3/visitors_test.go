@@ -12,6 +12,7 @@ import (
 	"grapevine/node/front/s3"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/testnet/testenv"
 )
 
 func TestAMembersOnlyCommunityServesOnlySignedRequests(t *testing.T) {
@@ -64,7 +65,7 @@ func TestAMembersOnlyCommunityServesOnlySignedRequests(t *testing.T) {
 		t.Fatalf("a public object is %q, with %v", body, reply.Header)
 	}
 
-	succeeds(g.node.Store().Write(ctx, store.Write{Mutations: g.node.Policy().PatchMutations(ctx, social.SettingsPatch{MembersOnly: new(true)})}))
+	succeeds(g.node.Store().Write(ctx, store.Write{Mutations: testenv.Must(g.node.Policy().PatchMutations(ctx, social.SettingsPatch{MembersOnly: new(true)}))}))
 	for deadline := time.Now().Add(time.Minute); !g.node.Policy().MembersOnly(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the node does not learn the setting")

@@ -157,6 +157,9 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 	}
 	if isContent {
 		_, err := b.Blocks.Put(ctx, data)
+		if errors.Is(err, store.ErrPurged) {
+			err = nil
+		}
 		return apitypes.Restored{}, err
 	}
 	if only != apitypes.RestoreCauses {
@@ -213,22 +216,33 @@ func (b Backups) heal(ctx context.Context, data []byte) (out apitypes.Restored, 
 		out.Restored = 1
 	}
 	_, err := b.Blocks.Put(store.WithRequest(ctx, &store.Request{Durability: store.All}), data)
+	if errors.Is(err, store.ErrPurged) {
+		return apitypes.Restored{}, nil
+	}
 	if err != nil {
 		_, err = b.Blocks.Put(ctx, data)
 	}
 	return out, err
 }
 
-// reloadRules makes the nodes read restored relays and rules for domains. They may have read them when the settings
+// reloadRules makes the nodes read restored relays, rules and purges. They may have read them when the settings
 // were restored, with an earlier block.
 func (b Backups) reloadRules(ctx context.Context, rows []store.Entry) error {
-	if !slices.ContainsFunc(rows, func(e store.Entry) bool {
-		return e.Key.Family == schema.FamilyRelay || e.Key.Family == schema.FamilyDomainRule
-	}) {
+	has := func(families ...store.Family) bool {
+		return slices.ContainsFunc(rows, func(e store.Entry) bool { return slices.Contains(families, e.Key.Family) })
+	}
+	var ms []store.Mutation
+	if has(schema.FamilyRelay, schema.FamilyDomainRule, schema.FamilySignUpRule) {
+		ms = append(ms, policy.Reload())
+	}
+	if has(schema.FamilyPurged) {
+		ms = append(ms, store.Mutation{Key: schema.LastPurge(), Op: store.Put})
+	}
+	if len(ms) == 0 {
 		return nil
 	}
-	if _, err := b.Store.Write(ctx, store.Write{Mutations: []store.Mutation{policy.Reload()}}); err != nil {
-		return fmt.Errorf("announce the restored rules for domains: %w", err)
+	if _, err := b.Store.Write(ctx, store.Write{Mutations: ms}); err != nil {
+		return fmt.Errorf("announce the restored rules: %w", err)
 	}
 	return nil
 }

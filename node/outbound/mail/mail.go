@@ -84,7 +84,7 @@ type task struct {
 // New returns the service. It fails if a file or a template cannot be used.
 func New(cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, cipher: secrets.NewCipher(cfg.Secrets, "queued mail"), templates: map[string]*template.Template{}, local: make(chan task, maxLocal)}
-	for _, name := range []string{social.MailConfirm, social.MailReset, social.MailModerated, social.MailSecurity} {
+	for _, name := range []string{social.MailConfirm, social.MailReset, social.MailModerated, social.MailSecurity, social.MailStaff} {
 		if err := s.load(name); err != nil {
 			return nil, fmt.Errorf("the template %s.txt: %w; fix it, or omit --mail-templates", name, err)
 		}

@@ -85,13 +85,14 @@ var all = []*Table{
 			{Name: "origin_domain", Kind: Text, Optional: true, Doc: "The host name of that server. Null for a member's post."},
 			{Name: "local_only", Kind: Boolean, Optional: true, Doc: "Whether the post is kept from other servers."},
 			{Name: "html", Kind: Text, Optional: true, Doc: "The current text as sanitized HTML, for a post of another server. Null if that would add nothing."},
+			{Name: "reply_policy", Kind: Text, Optional: true, Doc: "Who may reply to the post: followers or mentioned. Null for everyone."},
 		},
 		Indexes: []string{"author_id", "created_at", "reply_to_id", "quote_id"},
 		rows: of(func(p *social.Post) [][]any {
 			origin := cmp.Or(p.Origin, new(social.Origin))
 			return one(p.ID, p.Author, p.Text, string(p.Visibility), optional(p.ReplyTo), p.CreatedAt, when(p.EditedAt), when(p.ImportedAt),
 				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned, optional(p.Language), optional(string(p.QuotePolicy)),
-				optional(origin.URI), optional(origin.URL), optional(origin.Domain), p.LocalOnly, optional(p.HTML))
+				optional(origin.URI), optional(origin.URL), optional(origin.Domain), p.LocalOnly, optional(p.HTML), optional(string(p.ReplyPolicy)))
 		}),
 	},
 	{

@@ -54,6 +54,9 @@ func (s *Service) ResendConfirmation(ctx context.Context, who social.Identity, a
 		return err
 	}
 	if a.NewEmail != old {
+		if err := s.checkAddress(ctx, a.user, a.NewEmail); err != nil {
+			return err
+		}
 		indexed := store.Mutation{Key: schema.Address(who.User, unconfirmed(a.NewEmail)), Op: store.Put}
 		if err := s.setNewAddress(ctx, who.User, a.NewEmail, indexed); err != nil {
 			return err

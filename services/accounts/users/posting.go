@@ -47,7 +47,11 @@ func (s *Service) SetPostingDefaults(ctx context.Context, who social.Identity, r
 		d.QuotePolicy = patch.QuotePolicy.Limit()
 		fields = append(fields, schema.Text(schema.FieldDefaultQuotePolicy, string(d.QuotePolicy)))
 	}
-	if err := cmp.Or(err, d.Visibility.Validate(), d.QuotePolicy.Validate()); err != nil {
+	if patch.ReplyPolicy != nil {
+		d.ReplyPolicy = patch.ReplyPolicy.Limit()
+		fields = append(fields, schema.Text(schema.FieldReplyPolicy, string(d.ReplyPolicy)))
+	}
+	if err := cmp.Or(err, d.Visibility.Validate(), d.QuotePolicy.Validate(), d.ReplyPolicy.Validate()); err != nil {
 		return social.PostingDefaults{}, err
 	}
 	// The next post must get these defaults, through whichever node.

@@ -64,12 +64,18 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 		return err
 	}
 	if strings.TrimSpace(address) == "" {
+		if err := s.checkAddress(ctx, a.user, ""); err != nil {
+			return err
+		}
 		return s.setAddress(ctx, who.User, "")
 	}
 	if a.NewEmail, err = addressOf(address); err != nil {
 		return err
 	}
 	if err := s.limitMail(ctx, "from "+who.User); err != nil {
+		return err
+	}
+	if err := s.checkAddress(ctx, a.user, a.NewEmail); err != nil {
 		return err
 	}
 	if err := s.limitConfirmation(ctx, a.NewEmail); err != nil {
@@ -147,6 +153,9 @@ func (s *Service) setAddress(ctx context.Context, user, address string) error {
 		}
 		if address != "" {
 			ms = append(ms, store.Mutation{Key: next, Op: store.Put})
+		}
+		if a.user.Unconfirmed && address != "" {
+			ms = append(ms, schema.SetStanding(user, schema.Flag(schema.FieldUnconfirmed, false))...)
 		}
 		if a.NewEmail != "" {
 			ms = append(ms, store.Mutation{Key: schema.Address(a.user.ID, unconfirmed(a.NewEmail)), Op: store.Remove})

@@ -87,20 +87,13 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 		{Key: schema.Credential(u.ID), Op: store.Put, Value: schema.EncodeCredential(u.Username, phc)},
 	}
 	if s.policy != nil {
-		waits, role, err := s.policy.Admit(ctx, n)
+		admitted, err := s.policy.Admit(ctx, n)
 		if err != nil {
 			return social.Session{}, s.releaseOnFailure(ctx, u.Username, claim, err)
 		}
-		if role != "" {
-			u.Role, ms[0].Fields = role, []store.FieldValue{schema.Text(schema.FieldRole, string(role))}
-			ms = append(ms, store.Mutation{Key: schema.Role(u.ID), Op: store.Put})
-		}
-		if waits {
-			u.Standing, ms[0].Fields = social.Pending, []store.FieldValue{schema.Flag(schema.FieldPending, true)}
-			ms = append(ms, schema.FileReport(social.Report{
-				ID: u.ID, Kind: social.ReportSignUp, State: social.ReportOpen, CreatedAt: u.CreatedAt, User: u.ID, Username: u.Username, Reason: n.Reason, Comment: u.Bio,
-			})...)
-		}
+		fields, further := admission(&u, n.Reason, admitted)
+		ms[0].Fields = fields
+		ms = slices.Concat(ms, further, s.usedIP(ctx, u.ID))
 		for _, moderator := range s.policy.Staff(ctx) {
 			ms = append(ms, store.Mutation{Key: schema.SignUpSent(u.ID, moderator), Op: store.Put})
 		}
@@ -164,20 +157,13 @@ func (s *Service) checkLogin(ctx context.Context, name, password string) (accoun
 	if err == nil {
 		err = s.standingError(ctx, a)
 	}
+	if err == nil {
+		s.recordIP(ctx, a.user.ID)
+	}
 	if err == nil && isBcrypt(a.PHC) {
 		_ = s.rehash(ctx, a, password) // the next login retries
 	}
 	return a, err
-}
-
-// Suspension authenticates the owner of a suspended account, who has no token, and also returns the
-// id of the action.
-func (s *Service) Suspension(ctx context.Context, username, password string) (who social.Identity, action string, err error) {
-	a, err := s.identify(ctx, username, password)
-	if err == nil && a.suspension == "" {
-		err = social.Errorf(social.Conflict, "the account is not suspended; log in and use its token")
-	}
-	return social.Identity{User: a.user.ID}, a.suspension, err
 }
 
 // identify is verifyPassword for a username or an e-mail address.
@@ -207,39 +193,12 @@ func (s *Service) verifyPassword(ctx context.Context, username, password string)
 	return a, err
 }
 
-// standingError returns the error that explains why a hidden account cannot log in.
-func (s *Service) standingError(ctx context.Context, a account) error {
-	switch a.user.Standing {
-	case social.Pending:
-		if address := cmp.Or(a.Email, a.NewEmail); address != "" {
-			return social.Errorf(social.Forbidden, "%s; an email will go to %s when it is approved", pending, address)
-		}
-		return social.Errorf(social.Forbidden, "%s; it has no email address to notify, so try logging in again later", pending)
-	case social.Suspended:
-		row, err := s.rows.Get(ctx, schema.Action(a.suspension))
-		if err != nil {
-			return fmt.Errorf("read the suspension of %s: %w", a.user.ID, err)
-		}
-		act, err := schema.DecodeDocument[social.Action](row)
-		if err != nil {
-			return err
-		}
-		return social.Errorf(social.Forbidden, "the account is suspended: “%s”; you can appeal once with POST /v1/appeals", act.Reason)
-	}
-	return nil
-}
-
-const pending = "the account is pending a moderator's approval"
-
-var (
-	errWrongLogin = social.Errorf(social.Unauthenticated, "the username or the password is wrong")
-	errPending    = social.Errorf(social.Forbidden, "%s; try again later", pending)
-)
+var errWrongLogin = social.Errorf(social.Unauthenticated, "the username or the password is wrong")
 
 // account is a user with its credentials.
 type account struct {
 	user       social.User
-	suspension string // the id of the action, if it is suspended
+	suspension string // the id of the action, if it is suspended or disabled
 	// languages are those of its mail: the ones in which its address was entered, then that of its posts.
 	languages social.Languages
 	schema.CredentialRecord
@@ -268,10 +227,10 @@ func accountOf(id string, rows []crdt.Row) (a account, err error) {
 	if !rows[0].Exists() || !rows[1].Exists() {
 		return a, noUser(id)
 	}
-	if a.user, err = schema.DecodeUser(id, rows[0]); err != nil {
+	if a.user, err = schema.InspectUser(id, rows[0]); err != nil {
 		return a, err
 	}
-	a.suspension = schema.TextOf(rows[0], schema.FieldSuspended)
+	a.suspension = cmp.Or(schema.TextOf(rows[0], schema.FieldSuspended), schema.TextOf(rows[0], schema.FieldDisabled))
 	a.languages = social.Languages(schema.TextOf(rows[1], schema.FieldMailLanguages)).Then(social.Languages(schema.PostingDefaults(rows[0]).Language))
 	a.credential = rows[1]
 	a.CredentialRecord, err = schema.DecodeCredential(rows[1])

@@ -13,6 +13,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
@@ -213,10 +214,16 @@ func (s *Service) isValid(ctx context.Context, g claims) (bool, error) {
 	}
 	valid := good(rows) && !rows[2].Exists()
 	switch standing := schema.StandingOf(rows[0]); {
+	case standing == social.Pending && valid && schema.IsSet(rows[0], schema.FieldUnconfirmed):
+		return false, errUnconfirmed
 	case standing == social.Pending && valid:
 		return false, errPending
 	case standing == social.Suspended:
 		return false, social.Errorf(social.Unauthenticated, "the account is %s; log in to learn more", standing)
+	case schema.IsSet(rows[0], schema.FieldDisabled) && valid: // the token works again afterwards
+		return false, social.Errorf(social.Forbidden, "the account is disabled; log in to learn more")
+	case valid && s.policy != nil && schema.IsSet(rows[0], schema.FieldRole) && !schema.IsSet(rows[0], schema.FieldBot) && ratelimit.Client(ctx) != "": // not for a push message
+		s.policy.StaffSeen()
 	}
 	return valid, nil
 }

@@ -43,9 +43,14 @@ import (
 type Policy interface {
 	// Precheck returns the error with which Admit would reject a sign-up now.
 	Precheck(ctx context.Context, n social.NewUser) error
-	// Admit accepts a sign-up request, and reports whether the account needs a moderator's
-	// approval.
-	Admit(ctx context.Context, n social.NewUser) (pending bool, role social.Role, err error)
+	// Admit accepts a sign-up request.
+	Admit(ctx context.Context, n social.NewUser) (social.Admission, error)
+	// CheckAddress refuses an email address, or "" for none, that is not allowed.
+	CheckAddress(ctx context.Context, address string) (social.Admission, error)
+	// IPDays returns for how many days the addresses of sign-ups and logins are kept.
+	IPDays(ctx context.Context) (int, error)
+	// StaffSeen notes that a moderator or an admin has made a request.
+	StaffSeen()
 	// Staff returns the ids of the accounts to notify of a sign-up.
 	Staff(ctx context.Context) []string
 	// Screen refuses texts that are not allowed.
@@ -167,7 +172,7 @@ func (s *Service) Find(ctx context.Context, ref string) (social.User, error) {
 	}
 	row, err := s.rows.Get(ctx, schema.User(id))
 	switch {
-	case errors.Is(err, store.ErrNotFound), schema.StandingOf(row).Hidden():
+	case errors.Is(err, store.ErrNotFound), schema.StandingOf(row).Hidden() && ctx.Value(ownerKey{}) != id:
 		return social.User{}, noUser(ref)
 	case err != nil:
 		return social.User{}, fmt.Errorf("read user %s: %w", id, err)
@@ -192,7 +197,7 @@ func (s *Service) Inspect(ctx context.Context, ref string) (u social.User, box s
 	if err == nil {
 		err = s.checkNamed(ctx, ref, a.user)
 	}
-	return a.user, social.Mailbox{Address: a.Email, Languages: a.languages}, err
+	return a.user, social.Mailbox{Address: a.Email, Unconfirmed: a.NewEmail, Languages: a.languages}, err
 }
 
 // lookUp returns the id that a ref stands for, without checking that the user exists.

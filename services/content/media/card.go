@@ -28,5 +28,5 @@ func (s *Service) CopyCardPicture(ctx context.Context, owner, id string) (social
 	}
 	defer content.Close()
 	m.Description = "" // its owner may have written one
-	return s.add(ctx, schema.Medium{Media: m.Media, Owner: owner}, content)
+	return s.add(ctx, schema.Medium{Media: m.Media, Owner: owner, Hashes: m.Hashes}, content)
 }

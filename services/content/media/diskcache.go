@@ -2,12 +2,15 @@ package media
 
 import (
 	"bufio"
+	"cmp"
 	"container/list"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -118,6 +121,10 @@ func (c *diskCache) open(id string) (cachedFile, error) {
 	if at == nil {
 		return cachedFile{}, fs.ErrNotExist
 	}
+	return openCached(path)
+}
+
+func openCached(path string) (cachedFile, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return cachedFile{}, err
@@ -162,6 +169,40 @@ func (c *diskCache) put(id string, m schema.Medium, content io.Reader) error {
 		return err
 	}
 	c.add(cacheEntry{id, size, time.Now()})
+	return nil
+}
+
+// removeAll deletes the copies that match.
+func (c *diskCache) removeAll(ctx context.Context, matches func(id string, m schema.Medium) bool) error {
+	c.mu.Lock()
+	var err error
+	if c.dir != "" {
+		err = c.load()
+	}
+	dir, ids := c.dir, slices.Collect(maps.Keys(c.entries))
+	c.mu.Unlock()
+	for _, id := range ids {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		f, unread := openCached(filepath.Join(dir, id))
+		if unread == nil {
+			_ = f.Close()
+		}
+		if matches(id, f.Medium) {
+			err = cmp.Or(err, c.remove(id))
+		}
+	}
+	return err
+}
+
+func (c *diskCache) remove(id string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := os.Remove(filepath.Join(c.dir, id)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	c.forget(id)
 	return nil
 }
 

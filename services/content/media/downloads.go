@@ -66,6 +66,9 @@ func (s *Service) cached(f remoteFile) (cachedFile, error) {
 
 // cachedOrMade is like cached, for any file that fill puts into the cache. It starts fill only if fewer than most are running.
 func (s *Service) cachedOrMade(name, owner string, most int, fill func(context.Context) error) (cachedFile, error) {
+	if s.isPurgedCopy(name, schema.Medium{}) {
+		return cachedFile{}, none(name)
+	}
 	ds := &s.downloads
 	ds.mu.Lock()
 	defer ds.mu.Unlock()
@@ -95,7 +98,9 @@ func (s *Service) cachedOrMade(name, owner string, most int, fill func(context.C
 			cancel()
 			ds.end(name, owner, err)
 		}()
-		err = fill(ctx)
+		if err = fill(ctx); err == nil && s.isPurgedCopy(name, schema.Medium{}) { // meanwhile
+			err = s.cache.remove(name)
+		}
 	})
 	return cachedFile{}, errDownloading
 }
@@ -139,6 +144,9 @@ func (s *Service) download(ctx context.Context, f remoteFile) error {
 	_, err = s.process(ctx, schema.Medium{Owner: f.Owner}, body, func(_ context.Context, m schema.Medium, content io.Reader) (social.Media, error) {
 		return m.Media, s.cache.put(f.ID, m, content)
 	})
+	if errors.Is(err, errPurged) {
+		return none(f.ID) // not unfit, which would link to it
+	}
 	if kind := social.KindOf(err); kind == social.Invalid || kind == social.TooLarge {
 		return unfit(f.Source)
 	}

@@ -14,6 +14,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -64,6 +65,7 @@ type Service struct {
 	ffmpeg    *semaphore.Weighted // one runs at a time
 	downloads downloads
 	cache     diskCache
+	purges    atomic.Pointer[purges]
 }
 
 // New returns the service.
@@ -133,8 +135,8 @@ func (s *Service) find(ctx context.Context, id string) (schema.Medium, error) {
 		return schema.Medium{}, fmt.Errorf("read media %s: %w", id, err)
 	}
 	m, ok, err := schema.DecodeMedium(id, row)
-	if err == nil && !ok {
-		err = none(id) // another kind of file
+	if err == nil && (!ok || s.isPurgedCopy(id, m)) {
+		err = none(id) // not ok means another kind of file
 	}
 	return m, err
 }
@@ -267,26 +269,6 @@ func (s *Service) open(ctx context.Context, m schema.Medium, v version) (Content
 	return Content{ReadSeekCloser: &part{f, from, size, 0}, ID: m.ID, Type: kind, Size: size}, nil
 }
 
-// Preserve copies media as evidence for a report, and returns the id of the copy. The copy is kept
-// while the report is open, whatever happens to the original. It is deleted about a day after it
-// was made or when the report is closed, whichever is later.
-func (s *Service) Preserve(ctx context.Context, id, report string) (string, error) {
-	m, err := s.confirmed(ctx, id)
-	if err != nil {
-		return "", err
-	}
-	if m.Source != "" {
-		if m, err = s.keepCopy(ctx, m); err != nil {
-			return "", none(id) // the report must not depend on the reported server
-		}
-	}
-	copied, err := s.cfg.Files.Copy(ctx, m.ID, append(schema.EncodeMedium(m), schema.Text(schema.FieldReport, report))...)
-	if errors.Is(err, store.ErrNotFound) {
-		err = none(id)
-	}
-	return copied, err
-}
-
 // Duplicate returns a new upload with the content of one of the user's uploads, so that it can be
 // reused after its post is deleted. No blocks are copied.
 func (s *Service) Duplicate(ctx context.Context, who social.Identity, id string) (social.Media, error) {
@@ -308,9 +290,9 @@ func (s *Service) Duplicate(ctx context.Context, who social.Identity, id string)
 	return s.Update(ctx, who, copied, social.MediaChange{Thumbnail: thumbnail.ID})
 }
 
-// Copy writes the original to w.
+// Copy writes the original to w, even if its owner is suspended.
 func (s *Service) Copy(ctx context.Context, id string, w io.Writer) error {
-	c, err := s.Open(ctx, id, false)
+	c, err := s.Inspect(ctx, id, false)
 	if err != nil {
 		return err
 	}

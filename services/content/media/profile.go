@@ -47,6 +47,7 @@ func (s *Service) UploadCommunityPicture(ctx context.Context, r io.Reader) (soci
 
 // uploadPicture stores an image, scaled down to at most side pixels each way.
 func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, side int) (social.Media, error) {
+	r, add := s.screened(r, s.add)
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := detectPicture(body)
 	if err != nil {
@@ -56,7 +57,7 @@ func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, 
 	if err != nil {
 		return social.Media{}, err
 	}
-	return storePicture(ctx, schema.Medium{Owner: owner}, p, nil, s.add)
+	return storePicture(ctx, schema.Medium{Owner: owner}, p, nil, add)
 }
 
 // SetPictureFrom is like SetPicture, but uses the content of an upload. place is the name of a

@@ -180,19 +180,5 @@ func (s *Service) openRemote(ctx context.Context, m schema.Medium, v version, po
 		_ = copied.Close()
 		return Content{}, none(m.ID)
 	}
-	return Content{ReadSeekCloser: cachedFile{SectionReader: io.NewSectionReader(copied, from, size), Closer: copied}, ID: m.ID, Type: kind, Size: size}, nil
-}
-
-// keepCopy stores the copy of a remote file like an upload, which expires after a day.
-func (s *Service) keepCopy(ctx context.Context, m schema.Medium) (schema.Medium, error) {
-	copied, err := s.openCopy(ctx, m)
-	if err != nil {
-		return m, err
-	}
-	defer copied.Close()
-	kept, err := s.add(ctx, copied.Medium, copied)
-	if err != nil {
-		return m, err
-	}
-	return s.confirmed(ctx, kept.ID)
+	return Content{ReadSeekCloser: cachedFile{copied.Medium, io.NewSectionReader(copied, from, size), copied}, ID: m.ID, Type: kind, Size: size}, nil
 }

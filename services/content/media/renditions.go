@@ -16,6 +16,9 @@ func (s *Service) OpenRendition(ctx context.Context, id string) (Content, error)
 	return s.openShown(ctx, id, fitted)
 }
 
+// renditionSuffix follows the ID of a file in the name of its rendition.
+const renditionSuffix = "-rendition"
+
 func useOf(m schema.Medium) rendition.Use {
 	switch m.Owner {
 	case social.Operators:
@@ -30,7 +33,7 @@ func (s *Service) openRendition(ctx context.Context, m schema.Medium) (Content, 
 	if m.Source != "" || !m.IsPicture() || rendition.Fits(m.Media, useOf(m)) {
 		return s.open(ctx, m, original)
 	}
-	name := m.ID + "-rendition"
+	name := m.ID + renditionSuffix
 	copied, err := await(ctx, func() (cachedFile, error) {
 		return s.cachedOrMade(name, m.Owner, maxDownloads, func(ctx context.Context) error { return s.makeRendition(ctx, m, name) })
 	})

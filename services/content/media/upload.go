@@ -51,6 +51,7 @@ type keep func(ctx context.Context, m schema.Medium, content io.Reader) (social.
 
 // process checks and cleans a file, and passes the result to add.
 func (s *Service) process(ctx context.Context, m schema.Medium, r io.Reader, add keep) (social.Media, error) {
+	r, add = s.screened(r, add)
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := detectType(body)
 	if err != nil {

@@ -19,6 +19,8 @@ type account struct {
 	unsearchable bool
 	unindexed    bool
 	staff        bool
+	disabled     bool
+	sensitive    bool
 	followsTags  bool
 	filters      bool                   // it may have muted words, filters or muted threads
 	reposts      bool                   // it may have followers-only reposts
@@ -26,6 +28,7 @@ type account struct {
 
 	filtersFollows bool // it may hide reposts or languages of accounts that it follows
 
+	hidesReplies   bool // it may hide some
 	exclusiveLists bool // it may have some
 }
 
@@ -39,6 +42,7 @@ func accountOf(row crdt.Row) account {
 		filters: schema.IsSet(row, schema.FieldFilters) || schema.IsSet(row, schema.FieldMutedWords), followsTags: schema.IsSet(row, schema.FieldFollowsTags),
 		filtersFollows: schema.IsSet(row, schema.FieldFiltersFollows),
 		exclusiveLists: schema.IsSet(row, schema.FieldExclusiveLists),
+		disabled:       schema.IsSet(row, schema.FieldDisabled), sensitive: schema.IsSet(row, schema.FieldSensitized), hidesReplies: schema.IsSet(row, schema.FieldHidesReplies),
 	}
 }
 
@@ -47,7 +51,7 @@ func (s *Service) accounts(ctx context.Context, ids ...string) ([]account, error
 	return s.authors.GetMany(ctx, ids)
 }
 
-func (account) size() int { return 112 }
+func (account) size() int { return 128 }
 
 func (s *Service) readAccounts(ctx context.Context, ids []string) ([]account, error) {
 	keys := make([]store.Key, len(ids))
@@ -103,6 +107,28 @@ func (s *Service) Withheld(ctx context.Context, viewer social.Identity, ids []st
 		withheld[schema.Other(follows[i])] = !row.Exists()
 	}
 	return withheld, err
+}
+
+// IsSensitive reports whether a post is sensitive by itself, or because moderators have decided that for all its author's media.
+func (s *Service) IsSensitive(ctx context.Context, p *social.Post) (bool, error) {
+	if p.Sensitive || len(p.Media) == 0 {
+		return p.Sensitive, nil
+	}
+	author, err := s.self(ctx, social.Identity{User: p.Author})
+	return author.sensitive, err
+}
+
+func (s *Service) markSensitive(ctx context.Context, seen []resolved) (err error) {
+	for i := range seen {
+		v := &seen[i]
+		if v.view != nil && err == nil {
+			v.sensitive, err = s.IsSensitive(ctx, &v.subject().post)
+		}
+		if v.quoted != nil && err == nil {
+			v.quotedSensitive, err = s.IsSensitive(ctx, &v.quoted.post)
+		}
+	}
+	return err
 }
 
 // reviewer returns the viewer, with Reviewing set for a moderator or the operator.
@@ -196,6 +222,8 @@ func (s *Service) vetFor(ctx context.Context, author account, p social.Post, fre
 	switch {
 	case author.standing.Hidden():
 		return social.Errorf(social.Forbidden, "the account is %s", author.standing)
+	case author.disabled:
+		return social.Errorf(social.Forbidden, "the account is disabled")
 	case author.staff || s.policy == nil:
 		return nil
 	}

@@ -194,7 +194,7 @@ func (im *importer) derived(id string) string {
 func (im *importer) skipReason(p social.ArchivedPost) string {
 	_, isID := social.SlotOf(p.ID)
 	_, repeated := im.ids[p.ID]
-	current := social.NewPost{Text: p.Text, Visibility: p.Visibility, Media: mediaIDs(p), ContentWarning: p.ContentWarning, Quote: p.Quote, QuotePolicy: p.QuotePolicy}
+	current := social.NewPost{Text: p.Text, Visibility: p.Visibility, Media: mediaIDs(p), ContentWarning: p.ContentWarning, Quote: p.Quote, QuotePolicy: p.QuotePolicy, ReplyPolicy: p.ReplyPolicy}
 	switch {
 	case p.RepostOf != "":
 		return social.SkipNotImportable
@@ -342,7 +342,7 @@ func importMutations(p social.ArchivedPost, id, author string, media []social.Me
 	first := social.Post{ID: id, Author: author, Text: p.Text, ReplyTo: p.ReplyTo, Visibility: p.Visibility, Tags: text.Tags(p.Text), Media: media}
 	first.ContentWarning, first.Sensitive, first.Poll, first.Quote = p.ContentWarning, p.Sensitive, p.Poll, p.Quote
 	first.Sensitive, first.LocalOnly = first.Sensitive || hasMediaAndWarning(first), p.LocalOnly
-	first.QuotePolicy = quotePolicy(p.Visibility, p.QuotePolicy)
+	first.QuotePolicy, first.ReplyPolicy = quotePolicy(p.Visibility, p.QuotePolicy), p.ReplyPolicy.Limit()
 	first.Language, _ = social.ParseLanguage(p.Language) // an invalid one is dropped
 	fields := append(schema.Named(p.Text, nil), store.FieldValue{ID: schema.FieldImported, Value: schema.EncodeTime(at)})
 	if p.EditedAt != nil {

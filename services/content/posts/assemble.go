@@ -12,7 +12,7 @@ type additions struct {
 	counts                 social.PostCounts
 	marks                  social.PostViewer
 	hasCounts, hasMarks    bool
-	noQuote                bool
+	noQuote, sensitive     bool
 	replyTo, replyToAuthor string
 	reposted, quoted       *social.Post
 }
@@ -40,15 +40,15 @@ func (s resolved) assemble(names map[string]string, counts *counted, marks *soci
 	if s.parent != nil {
 		a.replyTo, a.replyToAuthor = s.parent.post.ID, s.parent.post.Author
 	}
-	if a.noQuote = s.noQuote; s.quoted != nil {
-		a.quoted = resolved{view: s.quoted}.assemble(names, nil, nil)
+	if a.noQuote, a.sensitive = s.noQuote, s.sensitive; s.quoted != nil {
+		a.quoted = resolved{view: s.quoted, sensitive: s.quotedSensitive}.assemble(names, nil, nil)
 	}
 	if a.hasCounts = counts != nil; a.hasCounts {
 		a.counts = counts.PostCounts.PostCounts
 	}
 	if a.hasMarks = marks != nil; a.hasMarks {
 		a.marks = *marks
-		a.marks.Muted, a.marks.Reposted = s.muted, marks.Reposted || s.reposted
+		a.marks.Muted, a.marks.Hidden, a.marks.Reposted = s.muted, s.hidden, marks.Reposted || s.reposted
 	}
 	return s.show(a, entities, s.poll, s.filtered)
 }
@@ -66,7 +66,7 @@ func (v *view) show(a additions, entities []text.Entity, poll *social.Poll, filt
 	shown := &shownPost{a, entities, v.post}
 	p := &shown.post
 	p.ReplyTo, p.ReplyToAuthor, p.Reposted, p.Quote, p.Quoted = a.replyTo, a.replyToAuthor, a.reposted, "", a.quoted
-	p.Entities, p.Poll, p.Filtered = entities, poll, filtered
+	p.Entities, p.Poll, p.Filtered, p.Sensitive = entities, poll, filtered, p.Sensitive || a.sensitive
 	if a.quoted != nil {
 		p.Quote = a.quoted.ID
 	} else {

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -163,4 +164,20 @@ func authorsOf(viewer social.Identity, views []*view) []string {
 		}
 	}
 	return authors
+}
+
+// Reportable is like Subject, but also returns a post that only a block hides, because victims block first. isShown is then false.
+func (s *Service) Reportable(ctx context.Context, who social.Identity, id string) (_ social.Post, isShown bool, _ error) {
+	p, hidden := s.Subject(ctx, who, id)
+	if social.KindOf(hidden) != social.NotFound {
+		return p, true, hidden
+	}
+	p, err := s.Inspect(ctx, id)
+	if err != nil || p.RepostOf != "" || !p.Visibility.Open() && !isFor(p, who) {
+		return social.Post{}, false, cmp.Or(err, hidden)
+	}
+	if withheld, err := s.Withheld(ctx, who, []string{p.Author}); err != nil || withheld[p.Author] {
+		return social.Post{}, false, cmp.Or(err, hidden)
+	}
+	return p, false, nil
 }

@@ -44,6 +44,7 @@ func (s *Service) applyDefaults(ctx context.Context, who social.Identity, n soci
 		n.Language = author.defaults.Language
 	}
 	n.QuotePolicy = cmp.Or(n.QuotePolicy, author.defaults.QuotePolicy)
+	n.ReplyPolicy = cmp.Or(n.ReplyPolicy, author.defaults.ReplyPolicy)
 	n.Sensitive = n.Sensitive || author.defaults.Sensitive && !n.NotSensitive
 	n.DefaultLocalOnly = author.defaults.LocalOnly
 	return n, author, err

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -62,6 +64,8 @@ type Service struct {
 	users Directory
 	now   func() time.Time
 	host  string // of Config.PublicURL
+
+	autoDeletions *rate.Limiter
 	// These five may be nil.
 	federation   Federation
 	handleDomain func() string
@@ -85,6 +89,7 @@ func New(cfg Config) *Service {
 		cfg.Now = time.Now
 	}
 	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
+	s.autoDeletions = rate.NewLimiter(rate.Every(time.Minute/deletionsOfNode), deletionsOfNode)
 	s.watermarks, s.partitionOf = cfg.Watermarks, cfg.PartitionOf
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host

@@ -2,7 +2,6 @@ package posts
 
 import (
 	"context"
-	"fmt"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
@@ -72,14 +71,7 @@ func (s *Service) SetQuotePolicy(ctx context.Context, who social.Identity, id st
 		if err := s.setQuotePolicy(&p, q, &m); err != nil {
 			return err
 		}
-		ms := []store.Mutation{m}
-		if p.Visibility.Open() && !p.LocalOnly && s.federation != nil && s.federation.On(ctx) { // fan-out does not see this change
-			ms = append(ms, schema.FederationJob{Actor: p.Author, Kind: schema.SendEdit, Subject: id}.Put())
-		}
-		if err := consistency.WriteEverywhere(tx, s.rows, store.Write{Mutations: ms}); err != nil {
-			return fmt.Errorf("set the quote policy of post %s: %w", id, err)
-		}
-		return nil
+		return s.writePolicy(ctx, tx, p, m)
 	})
 }
 
@@ -109,12 +101,14 @@ func (s *Service) RevokeQuote(ctx context.Context, who social.Identity, id, quot
 	return s.DetachQuote(ctx, quote, id)
 }
 
-// markDeniedQuotes completes the viewer's marks of the visible posts in seen, which may be nil. It reads nothing
-// for a post without a quote policy.
-func (s *Service) markDeniedQuotes(ctx context.Context, viewer social.Identity, seen []resolved, marks []social.PostViewer) (err error) {
+// markDenied completes the viewer's marks of the visible posts in seen, which may be nil. It reads nothing
+// for a post without a quote or reply policy.
+func (s *Service) markDenied(ctx context.Context, viewer social.Identity, seen []resolved, marks []social.PostViewer) (err error) {
 	for _, v := range seen {
 		if v.view != nil && len(marks) > 0 && err == nil {
-			marks[0].QuoteDenied, err = s.quoteDenied(ctx, viewer, &v.subject().post)
+			if marks[0].QuoteDenied, err = s.quoteDenied(ctx, viewer, &v.subject().post); err == nil {
+				marks[0].ReplyDenied, err = s.replyDenied(ctx, viewer, &v.subject().post)
+			}
 			marks = marks[1:]
 		}
 	}

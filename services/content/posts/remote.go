@@ -211,6 +211,9 @@ func (s *Service) updateRemote(ctx, tx context.Context, stored social.Post, r Re
 	if r.QuotePolicy != stored.QuotePolicy {
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldQuotePolicy, string(r.QuotePolicy)))
 	}
+	if r.ReplyPolicy != stored.ReplyPolicy {
+		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldReplyPolicy, string(r.ReplyPolicy)))
+	}
 	if stored.Group == "" && r.Group != "" {
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldInGroup, r.Group))
 	}

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -14,16 +15,18 @@ import (
 // post. absent means that the post, its original or its parent was not found.
 type resolved struct {
 	*view
-	original *view
-	absent   bool
-	parent   *view
-	quoted   *view                // set like parent
-	poll     *social.Poll         // set by addPolls
-	in       social.FilterContext // the context of the list that shows it, if any
-	filtered []social.FilterMatch // set by annotate, like muted
-	muted    bool
-	reposted bool // privately, by the viewer; set by annotate
-	noQuote  bool // the quoted post is deleted or hidden; set like parent
+	original                   *view
+	absent                     bool
+	parent                     *view
+	quoted                     *view                // set like parent
+	poll                       *social.Poll         // set by addPolls
+	in                         social.FilterContext // the context of the list that shows it, if any
+	filtered                   []social.FilterMatch // set by annotate, like muted
+	muted                      bool
+	reposted                   bool // privately, by the viewer; set by annotate
+	noQuote                    bool // the quoted post is deleted or hidden; set like parent
+	hidden                     bool // from a thread, by the viewer
+	sensitive, quotedSensitive bool // set by markSensitive
 }
 
 // subject returns the post itself, or the original of a repost. Likes and counts refer to
@@ -180,13 +183,13 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 	if err != nil {
 		return nil, err
 	}
-	if err := s.markDeniedQuotes(ctx, viewer, seen, marks); err != nil && !errors.Is(err, store.ErrUnavailable) {
+	if err := s.markDenied(ctx, viewer, seen, marks); err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return nil, err
 	}
 	if err := s.addPolls(ctx, viewer, seen); err != nil {
 		return nil, err
 	}
-	if err := s.annotate(ctx, viewer, seen); err != nil {
+	if err := cmp.Or(s.annotate(ctx, viewer, seen), s.markSensitive(ctx, seen)); err != nil {
 		return nil, err
 	}
 	names, err := s.usernames(ctx, mentionedIDs)

@@ -42,11 +42,11 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 	if err != nil {
 		return none, err
 	}
-	root, ancestors, err := s.withAncestors(ctx, viewer, id, maxAncestors)
+	root, ancestors, first, err := s.withAncestors(ctx, viewer, id, maxAncestors)
 	if err != nil {
 		return none, err
 	}
-	w := walk{Service: s, viewer: viewer, filter: inThread, limit: valid.Limit, depth: maxDepth, visits: maxDescendants}
+	w := walk{Service: s, viewer: viewer, first: first, filter: inThread, limit: valid.Limit, depth: maxDepth, visits: maxDescendants}
 	if from, err = w.wholePath(ctx, root.post.ID, from); err != nil {
 		return none, err
 	}
@@ -73,11 +73,11 @@ func (s *Service) WholeThread(ctx context.Context, viewer social.Identity, id st
 
 // authorFirst returns WholeThread with up to limit of the descendants that follow the first skip.
 func (s *Service) authorFirst(ctx context.Context, viewer social.Identity, id string, skip, limit int) (none social.Thread[*social.Post], _ error) {
-	root, ancestors, err := s.withAncestors(ctx, viewer, id, maxWhole)
+	root, ancestors, first, err := s.withAncestors(ctx, viewer, id, maxWhole)
 	if err != nil {
 		return none, err
 	}
-	w := walk{Service: s, viewer: viewer, limit: maxWhole, depth: maxWhole, visits: maxWhole}
+	w := walk{Service: s, viewer: viewer, first: first, limit: maxWhole, depth: maxWhole, visits: maxWhole}
 	if _, err := w.under(ctx, root.post.ID, nil); err != nil {
 		return none, err
 	}
@@ -146,20 +146,20 @@ func threadCursor(cursor string) ([]string, error) {
 }
 
 // withAncestors returns a post, or the original of a repost, and up to limit posts above it, the
-// farthest first. Those that the viewer may not see are omitted, but count towards the limit.
-func (s *Service) withAncestors(ctx context.Context, viewer social.Identity, id string, limit int) (post resolved, up []resolved, err error) {
+// farthest first. Those that the viewer may not see are omitted, but count towards the limit. first is the author of the thread.
+func (s *Service) withAncestors(ctx context.Context, viewer social.Identity, id string, limit int) (post resolved, up []resolved, first string, err error) {
 	if post, err = s.confirmed(ctx, viewer, id); err != nil {
-		return post, nil, err
+		return post, nil, "", err
 	}
 	post = resolved{view: post.subject()}
 	if post.post.Origin != nil && !viewer.Anonymous() && s.federation != nil {
 		s.federation.CompleteThread(ctx, post.post)
 	}
-	ids, err := s.above(ctx, post.post.ID, "", limit)
+	l, err := s.lineageOf(ctx, viewer.User, post.post.ID, limit)
 	if err == nil {
-		up, err = s.resolveReachable(ctx, viewer, ids)
+		up, err = s.resolveReachable(ctx, viewer, l.above)
 	}
-	return post, slices.DeleteFunc(up, func(v resolved) bool { return v.view == nil }), err
+	return post, slices.DeleteFunc(up, func(v resolved) bool { return v.view == nil }), l.first, err
 }
 
 // resolveReachable is like resolve. Posts that cannot be read count as hidden.

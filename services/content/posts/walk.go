@@ -14,6 +14,7 @@ import (
 type walk struct {
 	*Service
 	viewer  social.Identity
+	first   string            // the author of the thread
 	filter  social.PostFilter // a reply that it excludes hides those below it
 	limit   int               // of found
 	depth   int               // limit of level
@@ -60,7 +61,7 @@ func (w *walk) under(ctx context.Context, parent string, from []string) (stopped
 		if err != nil {
 			return false, paging.UnlessPartial(ctx, err)
 		}
-		if stopped, err := w.through(ctx, ids); stopped || err != nil {
+		if stopped, err := w.through(ctx, parent, ids); stopped || err != nil {
 			return stopped, err
 		}
 		if len(ids) < w.chunk() {
@@ -76,7 +77,7 @@ func (w *walk) resume(ctx context.Context, parent, id string, from []string) (st
 	if err != nil || views[0] == nil || views[0].post.ReplyTo != parent {
 		return false, err
 	}
-	seen, passable, err := w.wanted(ctx, []string{id})
+	seen, passable, err := w.wanted(ctx, parent, []string{id})
 	if err != nil || len(passable) == 0 {
 		return false, err
 	}
@@ -85,8 +86,11 @@ func (w *walk) resume(ctx context.Context, parent, id string, from []string) (st
 
 // wanted returns replies as the viewer sees them, without those that the filter excludes. passable has the ids of
 // those below which the walk goes on: these, and the hidden ones.
-func (w *walk) wanted(ctx context.Context, ids []string) (seen []resolved, passable []string, err error) {
+func (w *walk) wanted(ctx context.Context, parent string, ids []string) (seen []resolved, passable []string, err error) {
 	all, err := w.resolveReachable(ctx, w.viewer, ids)
+	if err == nil && len(ids) > 0 {
+		err = w.skipDetached(ctx, parent, ids, all)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -100,6 +104,25 @@ func (w *walk) wanted(ctx context.Context, ids []string) (seen []resolved, passa
 		}
 	}
 	return seen, passable, nil
+}
+
+// skipDetached makes the detached replies to a post count as absent, except for the viewer who has hidden them.
+func (w *walk) skipDetached(ctx context.Context, parent string, ids []string, replies []resolved) error {
+	views, err := paging.Reachable(ctx, append([]string{parent}, ids...), w.load)
+	if err != nil {
+		return err
+	}
+	var answered string
+	if views[0] != nil {
+		answered = views[0].post.Author
+	}
+	found, err := w.detachments(ctx, w.first, answered, views[1:])
+	for i, d := range found {
+		if replies[i].hidden = d.isOwn(w.viewer.User); d.isDetached && !replies[i].hidden {
+			replies[i] = resolved{absent: true}
+		}
+	}
+	return err
 }
 
 func (w *walk) into(ctx context.Context, id string, v resolved, from []string) (stopped bool, err error) {
@@ -124,8 +147,8 @@ func (w *walk) replies(ctx context.Context, parent, after string) ([]string, err
 }
 
 // through visits replies to one post and everything below them.
-func (w *walk) through(ctx context.Context, ids []string) (stopped bool, err error) {
-	seen, passable, err := w.wanted(ctx, ids)
+func (w *walk) through(ctx context.Context, parent string, ids []string) (stopped bool, err error) {
+	seen, passable, err := w.wanted(ctx, parent, ids)
 	if err != nil {
 		return false, err
 	}

@@ -129,7 +129,7 @@ func prepare(who social.Identity, n *social.NewPost) error {
 }
 
 func validate(n social.NewPost) error {
-	if err := cmp.Or(n.Visibility.Validate(), validateTo(n), n.QuotePolicy.Validate(), validateTexts(n.Text, n.ContentWarning)); err != nil {
+	if err := cmp.Or(n.Visibility.Validate(), validateTo(n), n.QuotePolicy.Validate(), n.ReplyPolicy.Validate(), validateTexts(n.Text, n.ContentWarning)); err != nil {
 		return err
 	}
 	if n.Text == "" && len(n.Media) == 0 && n.Quote == "" {
@@ -143,7 +143,10 @@ func validate(n social.NewPost) error {
 func (s *Service) compose(ctx context.Context, who social.Identity, n *social.NewPost) (p social.Post, err error) {
 	var parent social.Post
 	if n.ReplyTo != "" {
-		if parent, err = s.referred(ctx, who, "reply_to", n.ReplyTo); err != nil {
+		if parent, err = s.referred(ctx, who, "reply_to", n.ReplyTo); err == nil {
+			err = s.MayReply(ctx, who, parent)
+		}
+		if err != nil {
 			return p, err
 		}
 	}
@@ -182,7 +185,7 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 		Visibility: n.Visibility, Mentions: union(mentions, to), To: to,
 		Tags: text.TagsOf(found), Entities: found, Sensitive: n.Sensitive,
 		ContentWarning: n.ContentWarning, Quote: n.Quote, Language: n.Language,
-		QuotePolicy: quotePolicy(n.Visibility, n.QuotePolicy), LocalOnly: n.LocalOnly,
+		QuotePolicy: quotePolicy(n.Visibility, n.QuotePolicy), ReplyPolicy: n.ReplyPolicy.Limit(), LocalOnly: n.LocalOnly,
 	}
 	if p.Visibility.Open() {
 		p.Group = parent.Group
@@ -270,6 +273,20 @@ func Removal(p social.Post) []store.Mutation {
 		removal = append(removal, store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: store.Remove})
 	}
 	return append(removal, changeMedia(p.ID, p.Media, nil)...)
+}
+
+// Restoration returns the mutations that bring back a post that an action has removed, with new uploads as its media.
+// They fail with store.ErrExists until fan-out has finished with the removal.
+func Restoration(p social.Post, action string) []store.Mutation {
+	ms := creation(p, p.ReplyToAuthor).Mutations
+	ms[0].Fields, ms[1].If = append(ms[0].Fields, schema.Text(schema.FieldRestoredBy, action)), store.IfAbsent
+	if p.EditedAt != nil {
+		ms[0].Fields = append(ms[0].Fields, schema.Time(schema.FieldEditedAt, *p.EditedAt))
+	}
+	if p.ImportedAt != nil {
+		ms[0].Fields = append(ms[0].Fields, schema.Time(schema.FieldImported, *p.ImportedAt))
+	}
+	return ms
 }
 
 // own returns a post written by who. Absence is confirmed by a majority, since other

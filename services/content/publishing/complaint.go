@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/social"
 )
 
@@ -19,13 +18,16 @@ func (s *Service) Complain(ctx context.Context, who social.Identity, c social.Co
 		return last, "", err
 	}
 	category, _ = social.CategoryOf(reason)
-	posts, err := consistency.Confirm(ctx, func(ctx context.Context) ([]*social.Post, error) {
-		posts, err := s.Posts.Views(ctx, who, c.Posts)
-		if err == nil && slices.ContainsFunc(posts, func(p *social.Post) bool { return p == nil || p.Author != c.User }) {
-			err = social.Errorf(social.NotFound, "the posts must be those of the account that you report")
+	posts, err := s.Posts.Views(ctx, who, c.Posts)
+	for i, p := range posts {
+		if p == nil && err == nil {
+			posts[i] = new(social.Post)
+			*posts[i], _, err = s.Posts.Reportable(ctx, who, c.Posts[i])
 		}
-		return posts, err
-	})
+	}
+	if social.KindOf(err) == social.NotFound || err == nil && slices.ContainsFunc(posts, func(p *social.Post) bool { return p.Author != c.User }) {
+		err = social.Errorf(social.NotFound, "the posts must be those of the account that you report")
+	}
 	if err != nil {
 		return last, "", err
 	}

@@ -24,6 +24,7 @@ type Service struct {
 		WithDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.NewPost, error)
 		RepostAs(ctx context.Context, who social.Identity, id string, v social.Visibility) error
 		Views(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error)
+		Reportable(ctx context.Context, who social.Identity, id string) (_ social.Post, isShown bool, _ error)
 		Delete(ctx context.Context, who social.Identity, id string) error
 	}
 	Scheduler interface {

@@ -9,7 +9,7 @@ import (
 	"grapevine/store"
 )
 
-// published copies a message into its channel.
+// published copies a message into its channel, or retracts one that a moderator has removed.
 func (d *derivation) published(ctx context.Context, k store.Key, row crdt.Row) error {
 	if !row.Exists() {
 		return nil
@@ -18,6 +18,9 @@ func (d *derivation) published(ctx context.Context, k store.Key, row crdt.Row) e
 	m, err := schema.DecodePublished(author, id, row)
 	if err != nil {
 		return err
+	}
+	if schema.IsGone(row) {
+		return d.retract(ctx, m)
 	}
 	there, err := d.get(schema.ChannelMessage(m.Channel, id))
 	if err != nil || there.Exists() {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"context"
 
 	"grapevine/crdt"
@@ -73,7 +74,59 @@ func (d *derivation) purgeAccount(ctx context.Context, user string) error {
 	if err := d.removeChildren(ctx, account); err != nil {
 		return err
 	}
+	if err := d.removeUnattachedFiles(ctx, user); err != nil {
+		return err
+	}
 	return d.flush(ctx)
+}
+
+// removeReport removes a report about a deleted account, given its index row. A user's open report stays, with its evidence.
+func (d *derivation) removeReport(ctx context.Context, index store.Key) error {
+	id := schema.Last(index)
+	stays, err := d.isOpenComplaint(schema.Report(social.ReportOpen, id))
+	if err == nil && !stays {
+		err = d.add(ctx, present(schema.Report(social.ReportOpen, id), false), present(schema.Report(social.ReportResolved, id), false))
+	}
+	if err != nil {
+		return err
+	}
+	return d.add(ctx, present(index, false))
+}
+
+func (d *derivation) isOpenComplaint(k store.Key) (bool, error) {
+	row, err := d.get(k)
+	r, _ := schema.DecodeReport(row) // a missing one has no kind
+	return r.Kind == social.ReportComplaint, err
+}
+
+// removeUnattachedFiles removes the uploads, exports and copies of a deleted account, except the evidence of open reports.
+// They would expire, but enter backups until then.
+func (d *derivation) removeUnattachedFiles(ctx context.Context, user string) error {
+	for r := (store.Range{Slot: schema.User(user).Slot, Family: schema.FamilyUnreferencedFile, Limit: pageRows}); ; {
+		page, err := d.rows.Scan(d.reads, r)
+		for _, e := range page {
+			if r.After = e.Key.Sort; err == nil {
+				err = d.removeIfOwnedBy(ctx, e.Key.Sort, user)
+			}
+		}
+		if err != nil || len(page) < pageRows {
+			return err
+		}
+	}
+}
+
+func (d *derivation) removeIfOwnedBy(ctx context.Context, file, user string) error {
+	row, err := d.get(schema.File(file))
+	m, _, _ := schema.DecodeMedium(file, row) // without an owner, it expires
+	if err != nil || cmp.Or(m.Owner, schema.TextOf(row, schema.FieldOwner)) != user {
+		return err
+	}
+	if holder, _ := schema.Holder(row); holder.Family == schema.FamilyReport {
+		if stays, err := d.isOpenComplaint(holder); err != nil || stays {
+			return err
+		}
+	}
+	return d.add(ctx, present(schema.File(file), false))
 }
 
 // purgePosts removes an account's posts, then the rows derived from them and, once those removals
@@ -146,8 +199,7 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 	case schema.FamilyPostMedia, schema.FamilyProfilePicture, schema.FamilyThumbnail:
 		return d.add(ctx, schema.EndMedia(e.Key)...)
 	case schema.FamilyReported:
-		id := schema.Last(e.Key)
-		return d.add(ctx, present(schema.Report(social.ReportOpen, id), false), present(schema.Report(social.ReportResolved, id), false), present(e.Key, false))
+		return d.removeReport(ctx, e.Key)
 	case schema.FamilyJobPlace:
 		_, _, p, _ := schema.SplitPlace(e.Key)
 		return d.add(ctx, present(schema.Job(owner, p.Job), false), present(e.Key, false))

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -35,7 +36,7 @@ func (o *operators) known(ctx context.Context) []schema.Hook {
 	if fresh {
 		return hooks
 	}
-	found, err := hooksOf(ctx, o.rows, social.Operators)
+	found, err := lookup.Webhooks(ctx, o.rows, social.Operators)
 	if err != nil {
 		found = hooks
 	}

@@ -35,7 +35,7 @@ func (d *derivation) corrections(user string, change crdt.Row) ([]store.FieldVal
 		return nil, err
 	}
 	history, err := lookup.History(d.reads, d.rows, user)
-	fields := history.Corrections(account, schema.Silence(), schema.Suspension())
+	fields := history.Corrections(account, schema.AccountSanctions()...)
 	if err != nil || len(fields) == 0 {
 		return nil, err
 	}

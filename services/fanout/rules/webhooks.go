@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -15,7 +16,7 @@ import (
 // notification must already have been added, in the same write or an earlier one, because
 // deliveries refer to it.
 func (d *derivation) hook(ctx context.Context, user, event, notification string) error {
-	hooks, err := hooksOf(d.reads, d.rows, user)
+	hooks, err := lookup.Webhooks(d.reads, d.rows, user)
 	if err != nil {
 		return err
 	}
@@ -31,29 +32,6 @@ func (d *derivation) hook(ctx context.Context, user, event, notification string)
 		}
 	}
 	return d.addAbsent(ctx, ms)
-}
-
-// hooksOf returns the enabled webhooks of a user.
-func hooksOf(ctx context.Context, rows store.Rows, user string) ([]schema.Hook, error) {
-	found, err := rows.Scan(ctx, schema.Of(schema.FamilyWebhook, user, "", false, pageRows))
-	if err != nil || len(found) == 0 {
-		return nil, err
-	}
-	credential, err := rows.GetMany(ctx, []store.Key{schema.Credential(user)})
-	if err != nil {
-		return nil, err
-	}
-	var hooks []schema.Hook
-	for _, e := range found {
-		h, err := schema.DecodeWebhookOf(credential[0], schema.Other(e.Key), e.Row)
-		if err != nil {
-			return nil, err
-		}
-		if h.Enabled {
-			hooks = append(hooks, h)
-		}
-	}
-	return hooks, nil
 }
 
 // hookPost queues an event about a post for the webhooks of its author, of the users that it
@@ -72,7 +50,7 @@ func (d *derivation) hookPost(ctx context.Context, event, subject string, p soci
 		if user == "" || slices.Contains(concerned[:i], user) {
 			continue
 		}
-		hooks, err := hooksOf(d.reads, d.rows, user)
+		hooks, err := lookup.Webhooks(d.reads, d.rows, user)
 		if err != nil && !errors.Is(err, store.ErrUnavailable) {
 			return err
 		}

@@ -56,18 +56,19 @@ type Object struct {
 	Image       Attachment   `json:"image,omitzero"`
 
 	// Of posts.
-	Author    string  `json:"author,omitempty"`
-	Content   string  `json:"content,omitempty"`
-	IsCut     bool    `json:"is_cut,omitempty"` // it has more content or attachments than were read
-	Language  string  `json:"language,omitempty"`
-	Sensitive bool    `json:"sensitive,omitempty"`
-	Direct    bool    `json:"direct,omitempty"` // whatever its audience says
-	LocalOnly bool    `json:"-"`
-	InReplyTo string  `json:"in_reply_to,omitempty"`
-	Audience  string  `json:"audience,omitempty"` // the group in which it was posted
-	Replies   *Object `json:"-"`
-	Poll      *Poll   `json:"poll,omitempty"`
-	Quote     Quote   `json:"quote,omitzero"`
+	Author    string   `json:"author,omitempty"`
+	Content   string   `json:"content,omitempty"`
+	IsCut     bool     `json:"is_cut,omitempty"` // it has more content or attachments than were read
+	Language  string   `json:"language,omitempty"`
+	Sensitive bool     `json:"sensitive,omitempty"`
+	Direct    bool     `json:"direct,omitempty"` // whatever its audience says
+	LocalOnly bool     `json:"-"`
+	InReplyTo string   `json:"in_reply_to,omitempty"`
+	Audience  string   `json:"audience,omitempty"` // the group in which it was posted
+	Replies   *Object  `json:"-"`
+	Poll      *Poll    `json:"poll,omitempty"`
+	Quote     Quote    `json:"quote,omitzero"`
+	MayReply  []string `json:",omitempty"` // empty without a policy
 
 	Totals Totals `json:"totals,omitzero"`
 
@@ -203,6 +204,17 @@ func (o *Object) QuotePolicy(followers string) social.QuotePolicy {
 		return social.QuoteFollowers
 	}
 	return social.QuoteNobody
+}
+
+// ReplyPolicy translates who may reply to a post, including those whom its author would have to approve.
+func (o *Object) ReplyPolicy(followers string) social.ReplyPolicy {
+	switch {
+	case len(o.MayReply) == 0 || slices.Contains(o.MayReply, Public):
+		return ""
+	case slices.Contains(o.MayReply, followers):
+		return social.ReplyFollowers
+	}
+	return social.ReplyMentioned
 }
 
 // Visibility derives a visibility from the audience of a post or an activity, as Mastodon does. followers is

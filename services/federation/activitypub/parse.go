@@ -335,6 +335,9 @@ func (n node) readPost(o *Object, depth int) {
 	if o.Is("Event") {
 		o.Starts, o.Place = n.time("startTime"), n.node("location").text("name", maxName)
 	}
+	for _, name := range []string{"automaticApproval", "manualApproval", "always", "approvalRequired"} { // the last two are older names
+		o.MayReply = append(o.MayReply, n.node("interactionPolicy").node("canReply").audience(name)...)
+	}
 	policy := n.node("interactionPolicy").node("canQuote")
 	o.Quote = Quote{
 		Of:            cmp.Or(n.link("quote"), n.link("quoteUri"), n.link("quoteUrl"), n.link("_misskey_quote")),

@@ -93,7 +93,7 @@ func (it item) shownModeration(rows relatedRows, users map[string]social.User) (
 	}
 	if row := rows[schema.Action(t.RecordID())]; row.Exists() {
 		a, err := schema.DecodeDocument[social.Action](row)
-		n.Notice = &social.Notice{ID: a.ID, Kind: social.NoticeModerated, At: a.CreatedAt, Action: a.Action, Reason: a.Reason, Post: a.Post}
+		n.Notice = &social.Notice{ID: a.ID, Kind: social.NoticeModerated, At: a.CreatedAt, Action: a.Action, Reason: a.Reason, Post: a.Post, EndsAt: a.EndsAt}
 		return n, err
 	}
 	reported, exists := users[t.Reported()]

@@ -59,7 +59,7 @@ type Config struct {
 	Users     Directory
 	Relations Relations
 	// Screen rejects texts that the community does not allow. Nil allows all.
-	Screen func(ctx context.Context, field string, texts ...string) error
+	Screen func(ctx context.Context, author, field, text string) error
 	// HasFederated reports whether other servers may have caused notifications. Nil means no.
 	HasFederated func(context.Context) bool
 	// Watermarks, which may be nil, are told of new ids, and bound the pages.
@@ -78,7 +78,7 @@ type Service struct {
 	posts     Posts
 	users     Directory
 	relations Relations
-	screen    func(ctx context.Context, field string, texts ...string) error
+	screen    func(ctx context.Context, author, field, text string) error
 	now       func() time.Time
 
 	hasFederated func(context.Context) bool
@@ -90,7 +90,7 @@ func New(cfg Config) *Service {
 		cfg.Now = time.Now
 	}
 	if cfg.Screen == nil {
-		cfg.Screen = func(context.Context, string, ...string) error { return nil }
+		cfg.Screen = func(context.Context, string, string, string) error { return nil }
 	}
 	if cfg.HasFederated == nil {
 		cfg.HasFederated = func(context.Context) bool { return false }

@@ -25,6 +25,9 @@ func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, ke
 	if !text.Visible(title) || strings.ContainsFunc(title, unicode.IsControl) {
 		return social.Channel{}, social.InvalidField("title", "must be one line, and must not be blank")
 	}
+	if err := s.screen(ctx, who.User, "title", title); err != nil {
+		return social.Channel{}, err
+	}
 	once := txn.Once{Rows: s.rows, Now: s.now, User: who.User, Scope: "channel", Key: key}
 	return txn.Perform(ctx, once, func(ctx context.Context, id string) (social.Channel, error) {
 		return s.private(ctx, who, social.PrivateChannel(who.User, id))

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,7 +26,7 @@ func (s *Service) Publish(ctx context.Context, who social.Identity, n social.New
 		_, err = s.accessibleChannel(ctx, who, m.Channel)
 	}
 	if err == nil {
-		err = s.screen(ctx, "message", m.Message)
+		err = cmp.Or(s.screen(ctx, who.User, "message", m.Message), s.screenName(ctx, m))
 	}
 	if err != nil {
 		return m, err
@@ -36,6 +37,14 @@ func (s *Service) Publish(ctx context.Context, who social.Identity, n social.New
 	}, func(remember txn.Remember) (social.ChannelMessage, error) {
 		return m, s.publish(ctx, m, remember)
 	})
+}
+
+// screenName applies the filters to the name of an open channel, which anybody can make up.
+func (s *Service) screenName(ctx context.Context, m social.ChannelMessage) error {
+	if _, _, private := social.SplitChannel(m.Channel); private {
+		return nil
+	}
+	return s.screen(ctx, m.Author, "channel", strings.NewReplacer(".", " ", "_", " ").Replace(m.Channel))
 }
 
 // compose validates n and builds the message.
@@ -79,7 +88,7 @@ func (s *Service) publish(ctx context.Context, m social.ChannelMessage, remember
 // published returns a message of an author, or NotFound.
 func (s *Service) published(ctx context.Context, author, id string) (social.ChannelMessage, error) {
 	row, err := s.rows.Get(ctx, schema.Published(author, id))
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, store.ErrNotFound) || schema.IsGone(row) {
 		return social.ChannelMessage{}, social.Errorf(social.NotFound, "there is no message %.40q", id)
 	}
 	if err != nil {

@@ -69,7 +69,7 @@ func (s *Service) readToken(ctx context.Context, user, queue, id string) (social
 		if err != nil {
 			return social.WorkerToken{}, fmt.Errorf("read a worker token: %w", err)
 		}
-		if !rows[0].Exists() || !rows[1].Exists() || !rows[2].Exists() || schema.StandingOf(rows[2]).Hidden() || !schema.IsAuthorized(rows[0], rows[3]) {
+		if !rows[0].Exists() || !rows[1].Exists() || !rows[2].Exists() || schema.IsLockedOut(rows[2]) || !schema.IsAuthorized(rows[0], rows[3]) {
 			return social.WorkerToken{}, social.Errorf(social.NotFound, "the queue has no such token")
 		}
 		return schema.DecodeDocument[social.WorkerToken](rows[0])

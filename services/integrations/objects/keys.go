@@ -110,7 +110,7 @@ func (s *Service) key(ctx context.Context, user, id string) (social.AccessKey, e
 		if err != nil {
 			return social.AccessKey{}, fmt.Errorf("read access key: %w", err)
 		}
-		if !rows[0].Exists() || !rows[1].Exists() || schema.StandingOf(rows[1]).Hidden() || !schema.IsAuthorized(rows[0], rows[2]) {
+		if !rows[0].Exists() || !rows[1].Exists() || schema.IsLockedOut(rows[1]) || !schema.IsAuthorized(rows[0], rows[2]) {
 			return social.AccessKey{}, social.Errorf(social.NotFound, "there is no access key %.40q", user+id)
 		}
 		k, err := schema.DecodeAccessKey(user+id, rows[0])

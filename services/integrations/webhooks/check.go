@@ -73,7 +73,7 @@ func checkHost(field, host string, permitted func(netip.Addr) bool) error {
 // and account webhooks get the events that concern the account.
 func known(event string, operators bool) bool {
 	switch event {
-	case social.EveryNotification, social.PostEdited, social.PostRemoved:
+	case social.EveryNotification, social.PostEdited, social.PostRemoved, social.ReportCreated, social.ActionCreated:
 		return true
 	case social.PostCreated:
 		return operators
@@ -95,7 +95,7 @@ func foldEvents(events []string, operators bool) ([]string, error) {
 			event = social.MessageEvent + channel
 		case !known(event, operators):
 			return nil, social.InvalidField("events", "must be notification kinds (%s), * for all kinds, message:CHANNEL, post.updated, "+
-				"post.deleted or, for operators, post; %.40q is not one of these", strings.Join(social.WebhookKinds(operators), ", "), event)
+				"post.deleted, report.created, action.created or, for operators, post; %.40q is not one of these", strings.Join(social.WebhookKinds(operators), ", "), event)
 		}
 		folded = append(folded, event)
 	}

@@ -18,6 +18,8 @@ type Content interface {
 	Public(ctx context.Context, user string, ids []string) ([]json.RawMessage, error)
 	// Select returns posts that the viewer may see and that f selects.
 	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error)
+	// Cases returns the reports of social.ReportCreated or the actions of social.ActionCreated, if who may read them.
+	Cases(ctx context.Context, who social.Identity, event string, ids []string) ([]json.RawMessage, error)
 	// Withdrawn reports, for each deleted post, whether Select would have returned it.
 	Withdrawn(ctx context.Context, viewer social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error)
 }
@@ -59,6 +61,7 @@ type source struct {
 	channel       string
 	gone, present bool
 	recipient     string
+	moderation    string // the event
 }
 
 func sourceOf(d schema.Delivery) source {
@@ -66,6 +69,8 @@ func sourceOf(d schema.Delivery) source {
 	switch {
 	case message:
 		return source{channel: channel}
+	case d.Event == social.ReportCreated, d.Event == social.ActionCreated:
+		return source{moderation: d.Event}
 	case d.Event == social.PostRemoved:
 		return source{gone: true}
 	case d.Details.Post.ID != "":
@@ -83,11 +88,13 @@ func (s source) read(ctx context.Context, from Content, user string, deliveries 
 	ids, posts := make([]string, len(deliveries)), make([]social.Post, len(deliveries))
 	for i, d := range deliveries {
 		ids[i], posts[i] = d.Subject, d.Details.Post
-		if s.present {
+		if s.present || s.moderation != "" {
 			ids[i] = d.Details.Post.ID
 		}
 	}
 	switch {
+	case s.moderation != "":
+		return from.Cases(ctx, social.Identity{User: user}, s.moderation, ids)
 	case s.gone:
 		return goneFrom(ctx, from, who, posts, filter)
 	case s.present:

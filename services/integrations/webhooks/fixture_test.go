@@ -158,3 +158,7 @@ func (w *fixture) deliveries(h social.Webhook, state social.DeliveryState) []soc
 	}
 	return page.Items
 }
+
+func (*fixture) Cases(_ context.Context, _ social.Identity, _ string, ids []string) ([]json.RawMessage, error) {
+	return make([]json.RawMessage, len(ids)), nil
+}

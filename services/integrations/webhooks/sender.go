@@ -154,7 +154,7 @@ func (s *sender) body(ctx context.Context, user string, h social.Webhook, id str
 	if h.ID == "" || !h.Wants(d.Event) {
 		return nil, "", nil
 	}
-	if rows, err := s.Rows.GetMany(ctx, []store.Key{schema.User(user)}); err != nil || schema.StandingOf(rows[0]).Hidden() {
+	if rows, err := s.Rows.GetMany(ctx, []store.Key{schema.User(user)}); err != nil || schema.IsLockedOut(rows[0]) {
 		return nil, "", err
 	}
 	data, err := contents(ctx, s.Content, user, h.ID, []schema.Delivery{d})

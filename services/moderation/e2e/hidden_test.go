@@ -82,6 +82,8 @@ func TestFilesOfReportedPostAreKeptForModeratorsUntilReportCloses(t *testing.T) 
 		w.Moderate(3, social.NewAction{Action: social.ActDismiss, Report: other.ID})
 		advanceClocks(w, time.Hour)
 		files := store.Range{Slot: schema.Post(deleted).Slot, Family: schema.FamilyFile, Limit: 10}
+		w.Equal("1", testenv.Must(w.Nodes[0].Store().Count(ctx, files))) // for an appeal
+		skipDays(w, social.AppealDays+1)
 		w.Equal(gone+" 0", cacheControl(w, "mia", 0, second), testenv.Must(w.Nodes[0].Store().Count(ctx, files)))
 	})
 }
@@ -194,4 +196,21 @@ func TestPublicFeedMentionsNothingThatWasNeverPublic(t *testing.T) {
 
 		w.Equal("1 false false false", public.Has("post"), strings.Contains(public.Lines, removed), strings.Contains(public.Lines, applicant), strings.Contains(public.Lines, silenced))
 	})
+}
+
+// skipDays also restarts the nodes, which begins their daily work.
+func skipDays(w *simcluster.Simulation, days int) {
+	w.SkipTime(time.Duration(days) * 24 * time.Hour)
+	for i := range w.Nodes {
+		w.Crash(i)
+		w.Start(i)
+		w.Converge()
+	}
+	time.Sleep(11 * time.Minute)
+	for _, name := range []string{"mia", "ada", "bob"} { // their sessions may have expired
+		if who, status := w.LogIn(0, name, simcluster.Password); status < 300 {
+			w.Tokens[name] = who.Session.Token
+		}
+	}
+	advanceClocks(w, time.Hour)
 }

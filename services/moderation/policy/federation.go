@@ -21,7 +21,7 @@ import (
 const (
 	// ownDomainSetting names the row of social.Settings.FederationDomain.
 	ownDomainSetting = "federation_domain"
-	// domainsSetting names a row that is written with every rule for a domain, and every relay. Nodes read the rules,
+	// domainsSetting names a row that is written with every rule for a domain, relay and network without access. Nodes read the rules,
 	// which may be many, only when it has changed.
 	domainsSetting = "domains_changed"
 )
@@ -37,11 +37,12 @@ type Federation struct {
 	domains       domains
 }
 
-// domains holds the rules for domains, without their comments, and the relays.
+// domains holds the rules for domains, without their comments, the relays, and the networks without access.
 type domains struct {
-	version string
-	rules   map[string]domainRule
-	relays  []schema.Relay
+	version  string
+	rules    map[string]domainRule
+	relays   []schema.Relay
+	noAccess networks
 }
 
 // domainRule is the effect of a social.DomainRule.
@@ -167,7 +168,8 @@ func (s *Service) readDomains(ctx context.Context, version string) (domains, err
 		return domains{}, err
 	}
 	relays, err := s.Relays(ctx)
-	return Federation{domains: domains{version: version, relays: relays}}.With(all...).domains, err
+	noAccess, unread := s.readNetworks(ctx)
+	return Federation{domains: domains{version: version, relays: relays, noAccess: noAccess}}.With(all...).domains, cmp.Or(err, unread)
 }
 
 // DomainRules returns the rules for domains, ordered by domain.

@@ -9,7 +9,11 @@ package policy
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -42,11 +46,12 @@ type Service struct {
 	PublicURL string
 	Sharing   AccessSharing
 
-	access  accessCache
-	last    atomic.Pointer[rules]
-	staff   atomic.Pointer[[]string]
-	changes atomic.Uint64
-	asked   atomic.Int64 // when other nodes were last queried, in Unix nanoseconds
+	access   accessCache
+	last     atomic.Pointer[rules]
+	staff    atomic.Pointer[[]string]
+	changes  atomic.Uint64
+	attended atomic.Bool  // staff were seen since Run has last recorded that
+	asked    atomic.Int64 // when other nodes were last queried, in Unix nanoseconds
 }
 
 // rules is a snapshot of the policy.
@@ -54,8 +59,8 @@ type rules struct {
 	social.Settings
 	block, hold text.Phrases
 	domains     domains
-	takeover    schema.Takeover
-	changes     uint64 // the change count before the rules were read
+	unpublished
+	changes uint64 // the change count before the rules were read
 }
 
 // Invalidate is a store.Invalidator: it must be called for every change applied on this node.
@@ -79,6 +84,7 @@ func (s *Service) Run(ctx context.Context) {
 			wait = maxAge
 		}
 		s.Staff(ctx)
+		s.recordAttendance(ctx)
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
@@ -110,12 +116,10 @@ func (s *Service) cached(ctx context.Context) *rules {
 
 func (s *Service) read(ctx context.Context) (r *rules, err error) {
 	r = &rules{changes: s.changes.Load()}
-	var further unpublished
-	if r.Settings, further, err = s.readSettings(ctx); err != nil {
+	if r.Settings, r.unpublished, err = s.readSettings(ctx); err != nil {
 		return nil, err
 	}
-	r.takeover = further.takeover
-	if r.domains, err = s.readDomains(ctx, further.domainsVersion); err != nil {
+	if r.domains, err = s.readDomains(ctx, r.domainsVersion); err != nil {
 		return nil, err
 	}
 	filters, err := s.Filters(ctx)
@@ -138,45 +142,42 @@ func (s *Service) read(ctx context.Context) (r *rules, err error) {
 // Settings returns the current settings or, if they cannot be read, the last known ones. MembersOnly is what
 // this node applies.
 func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
-	all, err := s.latestSettings(ctx)
+	all, _, err := s.latestSettings(ctx)
 	if err == nil {
 		all.MembersOnly = s.inForce(ctx, all.MembersOnly)
 	}
 	return all, err
 }
 
-func (s *Service) latestSettings(ctx context.Context) (social.Settings, error) {
+func (s *Service) latestSettings(ctx context.Context) (social.Settings, unpublished, error) {
 	last := s.last.Load()
 	if last == nil {
-		return s.settings(ctx)
+		return s.readSettings(ctx)
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxAge)
 	defer cancel()
-	if now, err := s.settings(ctx); err == nil {
-		return now, nil
+	if now, further, err := s.readSettings(ctx); err == nil {
+		return now, further, nil
 	}
-	return last.Settings, nil
+	return last.Settings, last.unpublished, nil
 }
 
-// PatchMutations returns the mutations for a patch. Each setting is a row, so that the sides of a
+// PatchMutations returns the mutations for a patch, or social.ErrUpgrading. Each setting is a row, so that the sides of a
 // network split can change different ones.
-func (s *Service) PatchMutations(ctx context.Context, patch social.SettingsPatch) (ms []store.Mutation) {
-	set := func(name string, one social.SettingsPatch) {
-		if one != (social.SettingsPatch{}) {
-			ms = append(ms, store.Mutation{Key: schema.Setting(name), Op: store.Put, Value: schema.Document(one)})
+func (s *Service) PatchMutations(ctx context.Context, patch social.SettingsPatch) (ms []store.Mutation, _ error) {
+	values, err := schema.DecodeDocumentValue[map[string]json.RawMessage](schema.Document(patch))
+	delete(values, membersOnlySetting)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if value := string(values[name]); s.Version.Enables(schema.SettingFeature(name)) {
+			ms = append(ms, store.Mutation{Key: schema.Setting(name), Op: store.Put, Value: schema.Document(map[string]any{name: values[name]})})
+		} else if value != "false" && value != "0" {
+			return nil, social.ErrUpgrading
 		}
 	}
-	set("sign_up", social.SettingsPatch{SignUp: patch.SignUp})
-	set("newcomer_days", social.SettingsPatch{NewcomerDays: patch.NewcomerDays})
-	set("newcomer_posts", social.SettingsPatch{NewcomerPosts: patch.NewcomerPosts})
-	set("restrict_moderators", social.SettingsPatch{RestrictModerators: patch.RestrictModerators})
-	set("federation", social.SettingsPatch{Federation: patch.Federation})
-	set("signed_fetches", social.SettingsPatch{SignedFetches: patch.SignedFetches})
-	set("remote_days", social.SettingsPatch{RemoteDays: patch.RemoteDays})
 	if patch.MembersOnly != nil {
 		ms = append(ms, s.accessMutation(ctx, *patch.MembersOnly))
 	}
-	return ms
+	return ms, err
 }
 
 func (s *Service) settings(ctx context.Context) (social.Settings, error) {
@@ -188,6 +189,7 @@ func (s *Service) settings(ctx context.Context) (social.Settings, error) {
 type unpublished struct {
 	domainsVersion string // it changes whenever a rule for a domain does
 	takeover       schema.Takeover
+	lists          []social.SignUpList // that have had a rule
 }
 
 func (s *Service) readSettings(ctx context.Context) (all social.Settings, further unpublished, _ error) {
@@ -208,26 +210,16 @@ func (s *Service) readSettings(ctx context.Context) (all social.Settings, furthe
 			if all.FederationDomain, err = ownDomainOf(e.Row); err != nil {
 				return all, further, err
 			}
-		case p.Federation != nil:
-			all.Federation = *p.Federation
-		case p.SignedFetches != nil:
-			all.SignedFetches = *p.SignedFetches
-		case p.RemoteDays != nil:
-			all.RemoteDays = *p.RemoteDays
-		case p.RestrictModerators != nil:
-			all.RestrictModerators = *p.RestrictModerators
-		case p.SignUp != nil:
-			all.SignUp = *p.SignUp
-		case p.NewcomerDays != nil:
-			all.NewcomerDays = *p.NewcomerDays
-		case p.NewcomerPosts != nil:
-			all.NewcomerPosts = *p.NewcomerPosts
+		case strings.HasPrefix(schema.Last(e.Key), listSetting):
+			further.lists = append(further.lists, social.SignUpList(strings.TrimPrefix(schema.Last(e.Key), listSetting)))
 		case p.MembersOnly != nil:
 			a, err := accessOf(e.Row)
 			if err != nil {
 				return all, further, err
 			}
 			all.MembersOnly = a.MembersOnly
+		default:
+			_ = schema.DecodeDocumentInto(e.Row, &all) // a patch has the same names and types
 		}
 	}
 	if all.MembersOnly && all.Federation.On() { // the sides of a split have set both

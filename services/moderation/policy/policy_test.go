@@ -50,7 +50,11 @@ func (c *community) write(ms ...store.Mutation) {
 }
 
 func (c *community) set(patch social.SettingsPatch) {
-	c.write(c.PatchMutations(c.t.Context(), patch)...)
+	ms, err := c.PatchMutations(c.t.Context(), patch)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.write(ms...)
 }
 
 func (c *community) filter(action, phrase string) {
@@ -100,9 +104,9 @@ func (c *community) wantAdmit(want, invite string) {
 	c.t.Helper()
 	n := social.NewUser{Invite: invite}
 	expected := c.Precheck(c.t.Context(), n)
-	pending, _, err := c.Admit(c.t.Context(), n)
+	admitted, err := c.Admit(c.t.Context(), n)
 	got := outcome(err)
-	if err == nil && pending {
+	if err == nil && admitted.NeedsApproval {
 		got = "pending"
 	}
 	if got != want || outcome(expected) != outcome(err) {
@@ -241,7 +245,7 @@ func TestIsolatedNodeAppliesLastKnownRules(t *testing.T) {
 		knew.wantVet("refused", spam)
 		knew.wantAdmit("forbidden", "")
 		never.wantVet("allowed", spam)
-		if _, _, err := never.Admit(c.t.Context(), social.NewUser{}); !errors.Is(err, store.ErrUnavailable) {
+		if _, err := never.Admit(c.t.Context(), social.NewUser{}); !errors.Is(err, store.ErrUnavailable) {
 			c.t.Errorf("a node without rules answers a sign-up with %v", err)
 		}
 	})

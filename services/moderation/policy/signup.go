@@ -2,10 +2,12 @@ package policy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	"grapevine/services/platform/paging"
+	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -20,18 +22,17 @@ func (s *Service) Precheck(ctx context.Context, n social.NewUser) error {
 	return err
 }
 
-// Admit accepts a sign-up request, and counts the use of its invitation. It reports whether the
-// account needs a moderator's approval, and its role. Each side of a network split may use up an invitation's
+// Admit accepts a sign-up request, and counts the use of its invitation. Each side of a network split may use up an invitation's
 // remaining uses.
-func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, role social.Role, err error) {
-	mode, invite, err := s.checkSignUp(ctx, n)
+func (s *Service) Admit(ctx context.Context, n social.NewUser) (social.Admission, error) {
+	a, invite, err := s.checkSignUp(ctx, n)
 	if err == nil && isFirstAdmin(n) {
-		return false, social.RoleAdmin, s.admitFirstAdmin(ctx)
+		return a, s.admitFirstAdmin(ctx)
 	}
 	if err != nil || invite.Code == "" {
-		return mode == social.SignUpApproval, "", err
+		return a, err
 	}
-	return false, "", txn.RunSerial(ctx, invite.Code, func(tx context.Context) error {
+	return a, txn.RunSerial(ctx, invite.Code, func(tx context.Context) error {
 		used, err := s.Rows.Count(tx, uses(invite))
 		if err != nil {
 			return fmt.Errorf("count the uses of an invitation: %w", err)
@@ -44,26 +45,48 @@ func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, ro
 	})
 }
 
-// checkSignUp returns the current sign-up mode, and the invitation if one applies.
-func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (mode social.SignUpMode, invite social.Invite, err error) {
-	settings, err := s.Settings(ctx)
-	switch mode = settings.SignUp; {
+// checkSignUp decides on a sign-up, and returns its invitation if one applies.
+func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (a social.Admission, invite social.Invite, err error) {
+	settings, further, err := s.latestSettings(ctx)
+	switch {
 	case s.Takeover(ctx).Copying: // the name may be one that has not been copied yet
-		return mode, invite, social.ErrCopying
+		return a, invite, social.ErrCopying
 	case isFirstAdmin(n):
-		return mode, invite, s.checkFirstAdmin(ctx, n.Invite)
-	case err != nil, mode == social.SignUpOpen, mode == social.SignUpApproval && n.Invite == "":
-		return mode, invite, err
-	case mode == social.SignUpClosed:
-		return mode, invite, social.Errorf(social.Forbidden, "this community is closed to new accounts")
-	case n.Invite == "":
-		return mode, invite, &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is required to sign up here; ask a moderator for one"}
+		return social.Admission{Role: social.RoleAdmin}, invite, s.checkFirstAdmin(ctx, n.Invite)
+	case err == nil:
+		invite, err = s.checkMode(ctx, settings.SignUp, n.Invite)
 	}
-	invite, err = s.Invite(ctx, n.Invite)
+	if err == nil && settings.ProofOfWork {
+		err = s.checkProof(n)
+	}
+	if err != nil {
+		return a, invite, err
+	}
+	if a, err = s.applyLists(ctx, further.lists, n.Email, ratelimit.Client(ctx)); errors.Is(err, store.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) {
+		a, err = social.Admission{NeedsApproval: true, Why: "The rules for sign-ups could not be reached"}, nil
+	}
+	a.NeedsApproval = a.NeedsApproval || settings.SignUp == social.SignUpApproval && invite.Code == ""
+	if a.NeedsConfirmation = a.NeedsConfirmation || settings.RequireEmail; err == nil && a.NeedsConfirmation && n.Email == "" {
+		err = errNoAddress
+	}
+	return a, invite, err
+}
+
+// checkMode refuses a sign-up that a mode does not allow, and returns its invitation if one applies.
+func (s *Service) checkMode(ctx context.Context, mode social.SignUpMode, code string) (invite social.Invite, err error) {
+	switch {
+	case mode == social.SignUpOpen, mode == social.SignUpApproval && code == "":
+		return invite, nil
+	case mode == social.SignUpClosed:
+		return invite, social.Errorf(social.Forbidden, "this community is closed to new accounts")
+	case code == "":
+		return invite, &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is required to sign up here; ask a moderator for one"}
+	}
+	invite, err = s.Invite(ctx, code)
 	if social.KindOf(err) == social.NotFound || err == nil && (invite.Uses >= invite.MaxUses || !s.Now().Before(invite.ExpiresAt)) {
 		err = errNoInvite
 	}
-	return mode, invite, err
+	return invite, err
 }
 
 // Invite returns an invitation with its uses, or NotFound.

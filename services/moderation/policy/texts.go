@@ -28,6 +28,21 @@ func (s *Service) Screen(ctx context.Context, field string, texts ...string) err
 	return nil
 }
 
+// ScreenFor is Screen, and also refuses links from a new account.
+func (s *Service) ScreenFor(ctx context.Context, author, field, said string) error {
+	r := s.cached(ctx)
+	if err := s.Screen(ctx, field, said); err != nil || r.NewcomerDays == 0 || !slices.ContainsFunc(text.Entities(said), isLink) {
+		return err
+	}
+	isNew, _, err := s.history(ctx, r.Settings, author)
+	if isNew && !slices.Contains(s.Staff(ctx), author) {
+		return social.InvalidField(field, "cannot have a link until your first post is %d days old; remove the link", r.NewcomerDays)
+	}
+	return err
+}
+
+func isLink(e text.Entity) bool { return e.Type == text.Link }
+
 // Vet rejects a post that is not allowed, and returns social.ErrReview for one that needs approval.
 // fresh is true for a new post and false for an edit.
 func (s *Service) Vet(ctx context.Context, p social.Post, fresh bool) error {
@@ -67,7 +82,7 @@ func (r *rules) vet(p social.Post, isNew, overLimit bool) error {
 		return heldError{fmt.Sprintf("It matches the filter “%s”", phrase)}
 	case isNew && len(p.Mentions) > social.NewcomerMentions:
 		return heldError{fmt.Sprintf("The account is new, and the post mentions more than %d people", social.NewcomerMentions)}
-	case isNew && slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Link }):
+	case isNew && slices.ContainsFunc(p.Entities, isLink):
 		return heldError{"The account is new, and the post has a link"}
 	}
 	return nil

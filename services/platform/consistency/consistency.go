@@ -66,6 +66,17 @@ func Latest[T any](ctx context.Context, read func(context.Context) (T, error)) (
 	return v, err
 }
 
+// FromAll runs a read on all owners, and fails with store.ErrUnavailable unless all have answered. It is for automatic deletions,
+// and works only on an owner.
+func FromAll[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
+	ctx = Everyone(ctx)
+	found, err := read(ctx)
+	if err == nil && store.RequestOf(ctx).Missed() {
+		err = store.ErrUnavailable
+	}
+	return found, err
+}
+
 // GetConfirmed reads rows from a majority or, if no majority is reachable, from one owner.
 func GetConfirmed(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row, error) {
 	return Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return rows.GetMany(ctx, keys) })

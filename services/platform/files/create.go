@@ -5,9 +5,11 @@ import (
 	"crypto/md5" // for S3's ETag, not for security
 	"errors"
 	"io"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
@@ -27,6 +29,7 @@ func (s *Service) Create(ctx context.Context, owner string, r io.Reader, limit i
 	if err != nil {
 		return File{}, err
 	}
+	fields = append(slices.Clip(fields), schema.Text(schema.FieldOwner, owner))
 	return s.create(ctx, d, r, limit, func(ctx context.Context, f File) error { return d.finish(ctx, f, fields...) })
 }
 

@@ -105,3 +105,23 @@ func (s *Service) copyPieces(ctx, reads context.Context, d *draft, part File, be
 	}
 	return nil
 }
+
+// Blocks returns the names of the blocks of a file, in order. It returns none for a file that is gone.
+func (s *Service) Blocks(ctx context.Context, id string) (blocks []string, _ error) {
+	for next := int64(0); ; {
+		entries, err := s.cfg.Rows.Scan(ctx, schema.Pieces(id, next, pageRows))
+		if err != nil {
+			return nil, fmt.Errorf("pieces of file %s: %w", id, err)
+		}
+		for _, e := range entries {
+			_, offset, block, err := schema.SplitPiece(e.Key)
+			if err != nil {
+				return nil, err
+			}
+			blocks, next = append(blocks, block), offset+1
+		}
+		if len(entries) < pageRows {
+			return blocks, nil
+		}
+	}
+}

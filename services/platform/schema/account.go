@@ -111,6 +111,13 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 	return u, err
 }
 
+// InspectUser is DecodeUser with what only moderators and the account may know.
+func InspectUser(id string, row crdt.Row) (social.User, error) {
+	u, err := DecodeUser(id, row)
+	u.Disabled, u.Sensitive, u.Unconfirmed = IsSet(row, FieldDisabled), IsSet(row, FieldSensitized), IsSet(row, FieldUnconfirmed)
+	return u, err
+}
+
 // EncodeProfile returns the value of FieldProfile.
 func EncodeProfile(fields []social.ProfileField) []byte {
 	rec := profileRecord{Version: profileVersion}
@@ -234,6 +241,6 @@ func DecodeNotice(id string, row crdt.Row) (social.Notice, error) {
 	return social.Notice{
 		ID: id, Kind: rec.Kind, At: at, OldUsername: rec.Old, NewUsername: rec.New,
 		Action: social.Act(TextOf(row, FieldNoticeAct)), Reason: TextOf(row, FieldNoticeReason), Post: TextOf(row, FieldNoticePost),
-		Excerpt: TextOf(row, FieldNoticeText),
+		Excerpt: TextOf(row, FieldNoticeText), EndsAt: TimeOf(row, FieldNoticeEnd),
 	}, nil
 }

@@ -24,13 +24,18 @@ var (
 	FieldSilenced           = field(Field{Number: 12, Name: "silenced", DecidesAccess: true}, FamilyUser)  // see Sanction
 	FieldSuspended          = field(Field{Number: 13, Name: "suspended", DecidesAccess: true}, FamilyUser) // see Sanction
 	FieldPending            = field(Field{Number: 14, Name: "awaiting approval", DecidesAccess: true}, FamilyUser)
+	FieldDisabled           = field(Field{Number: 15, Name: "disabled", DecidesAccess: true, Feature: ModerationTools}, FamilyUser)            // see Sanction
+	FieldSensitized         = field(Field{Number: 16, Name: "media are sensitive", DecidesAccess: true, Feature: ModerationTools}, FamilyUser) // see Sanction
+	FieldUnconfirmed        = field(Field{Number: 17, Name: "awaiting confirmation", DecidesAccess: true, Feature: ModerationTools}, FamilyUser)
 	FieldDefaultVisibility  = field(Field{Number: 20, Name: "default visibility", DecidesAccess: true}, FamilyUser)
 	FieldDefaultLanguage    = field(Field{Number: 21, Name: "default language"}, FamilyUser)
 	FieldDefaultSensitive   = field(Field{Number: 22, Name: "sensitive by default", DecidesAccess: true}, FamilyUser)
 	FieldFollowsTags        = field(Field{Number: 23, Name: "follows hashtags"}, FamilyUser) // the account has followed a hashtag at some time
 	FieldDefaultLocalOnly   = field(Field{Number: 24, Name: "local-only by default", DecidesAccess: true, Feature: LocalOnlyDefault}, FamilyUser)
-	FieldFilters            = field(Field{Number: 30, Name: "has filters"}, FamilyUser)         // the account has had filters or muted threads at some time
-	FieldExclusiveLists     = field(Field{Number: 37, Name: "has exclusive lists"}, FamilyUser) // at some time
+	FieldReplyPolicy        = field(Field{Number: 25, Name: "default reply policy", DecidesAccess: true, Feature: MemberControls}, FamilyUser)
+	FieldHidesReplies       = field(Field{Number: 26, Name: "hides replies", DecidesAccess: true, Feature: MemberControls}, FamilyUser) // at some time
+	FieldFilters            = field(Field{Number: 30, Name: "has filters"}, FamilyUser)                                                 // the account has had filters or muted threads at some time
+	FieldExclusiveLists     = field(Field{Number: 37, Name: "has exclusive lists"}, FamilyUser)                                         // at some time
 	FieldDefaultQuotePolicy = field(Field{Number: 39, Name: "default quote policy", DecidesAccess: true}, FamilyUser)
 	FieldRepostsPrivately   = field(Field{Number: 40, Name: "has followers-only reposts"}, FamilyUser) // the account has made a followers-only repost at some time
 	FieldFiltersFollows     = field(Field{Number: 47, Name: "filters follows"}, FamilyUser)            // the account has hidden reposts or languages of a followee at some time
@@ -85,6 +90,7 @@ var (
 	FieldNoticeReason = field(Field{Number: 2, Name: "reason"}, FamilyNotice)
 	FieldNoticePost   = field(Field{Number: 3, Name: "post"}, FamilyNotice)
 	FieldNoticeText   = field(Field{Number: 4, Name: "excerpt"}, FamilyNotice)
+	FieldNoticeEnd    = field(Field{Number: 5, Name: "end", Feature: ModerationTools}, FamilyNotice)
 
 	FamilyRevoked = family(Kind{Number: 10, Name: "revoked tokens", Key: Parts{userID("user"), label("token")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Essential: true,

@@ -27,6 +27,7 @@ var (
 	FieldMediaDuration = field(Field{Number: 15, Name: "duration of media"}, FamilyPost)          // of its video or audio
 	FieldRepostOf      = field(Field{Number: 20, Name: "repost of"}, FamilyPost)
 	FieldThread        = field(Field{Number: 21, Name: "thread"}, FamilyPost) // of a reply: the id of the thread's root post
+	_                  = field(Field{Number: FieldReplyPolicy, Name: "reply policy", Feature: MemberControls}, FamilyPost)
 	FieldImported      = field(Field{Number: 32, Name: "imported"}, FamilyPost)
 	FieldQuotePolicy   = field(Field{Number: 39, Name: "quote policy"}, FamilyPost)
 	FieldQuoteRevoked  = field(Field{Number: 40, Name: "quote revoked"}, FamilyPost)    // FieldQuote is then empty
@@ -118,6 +119,18 @@ var (
 	FamilyPinned = family(Kind{Number: 94, Name: "pinned posts", Key: Parts{userID("user"), postID("post")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true, Stream: store.Published,
 		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: notFed(inParent), Access: Neutral})
+)
+
+// What authors decide about their threads and their old posts.
+var (
+	// FamilyHiddenReply outlasts the reply, which an appeal or a restore can bring back.
+	FamilyHiddenReply = family(Kind{Number: 186, Name: "hidden replies", Key: Parts{userID("user"), label("reply")},
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true, Feature: MemberControls,
+		Export: notExported("an import brings no replies"), Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Restricts})
+
+	FamilyAutoDelete = family(Kind{Number: 188, Name: "automatic deletion", Key: Parts{userID("user"), label("what")},
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Feature: MemberControls,
+		Export: notExported(deletesAgain), Restore: notRestored(deletesAgain), Feed: notFed(personal), Access: Neutral})
 )
 
 // The quotes that a post's count includes, and revocations, which are under the quoting post.

@@ -102,9 +102,12 @@ func HoldFile(file, user, job string) store.Mutation {
 	return store.Mutation{Key: File(file), Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{{ID: FieldHeld, Value: []byte(Job(user, job).Sort)}}}
 }
 
-// Holder returns the key of the job or open report that last held the file of a row, and false if
+// Holder returns the key of the job, open report or ActionEvidence that last held the file of a row, and false if
 // it was never held.
 func Holder(row crdt.Row) (store.Key, bool) {
+	if action := TextOf(row, FieldAction); action != "" {
+		return keyOf(FamilyEvidence, action), true
+	}
 	if report := TextOf(row, FieldReport); report != "" {
 		return Report(social.ReportOpen, report), true
 	}

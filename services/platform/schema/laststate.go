@@ -63,6 +63,7 @@ type PostLimits struct {
 	_                                       struct{} `cbor:",toarray"`
 	HasWarning, IsSensitive, IsQuoteRevoked bool
 	QuotePolicy                             social.QuotePolicy
+	ReplyPolicy                             social.ReplyPolicy
 }
 
 type fieldValues map[uint8][]byte
@@ -150,11 +151,11 @@ func (s *LastState) AddRestriction(e store.Entry) {
 // AddPost adds the limits of a post, unless every backup of it has them.
 func (s *LastState) AddPost(e store.Entry) {
 	isChanged := slices.ContainsFunc(e.Row.Fields, func(f crdt.Field) bool {
-		return f.ID == FieldRestoredBy || f.Dot != f.Birth && slices.Contains([]uint8{FieldWarning, FieldSensitive, FieldQuoteRevoked, FieldQuotePolicy}, f.ID)
+		return f.ID == FieldRestoredBy || f.Dot != f.Birth && slices.Contains([]uint8{FieldWarning, FieldSensitive, FieldQuoteRevoked, FieldQuotePolicy, FieldReplyPolicy}, f.ID)
 	})
 	limits := PostLimits{
 		HasWarning: IsSet(e.Row, FieldWarning), IsSensitive: IsSet(e.Row, FieldSensitive), IsQuoteRevoked: IsSet(e.Row, FieldQuoteRevoked),
-		QuotePolicy: social.QuotePolicy(TextOf(e.Row, FieldQuotePolicy)),
+		QuotePolicy: social.QuotePolicy(TextOf(e.Row, FieldQuotePolicy)), ReplyPolicy: social.ReplyPolicy(TextOf(e.Row, FieldReplyPolicy)),
 	}
 	if isChanged && limits != (PostLimits{}) && s.fits([]any{digest(e.Key), limits}) {
 		s.Posts[digest(e.Key)] = limits

@@ -22,7 +22,9 @@ type Medium struct {
 	VideoSize   int64
 	Source      string // the URL of a file on another server
 	Copy        string // the name of that file in the cache
-	UsedBy      string // the post that it is attached to, the account if it is a profile image, or the file if it is a thumbnail
+	// Hashes has the IDs that the first blocks of the upload and of the original would have, separated by a space.
+	Hashes string `json:",omitempty"`
+	UsedBy string // the post that it is attached to, the account if it is a profile image, or the file if it is a thumbnail
 }
 
 // mediumVersion is the version of both records below.
@@ -130,6 +132,9 @@ func EncodeMedium(m Medium) []store.FieldValue {
 		})},
 		{ID: FieldDescription, Value: []byte(m.Description)},
 	}
+	if m.Hashes != "" {
+		fields = append(fields, Text(FieldHashes, m.Hashes))
+	}
 	if m.Duration > 0 {
 		fields = append(fields, Text(FieldDuration, formatSeconds(m.Duration)))
 	}
@@ -171,9 +176,10 @@ func DecodeMedium(file string, row crdt.Row) (m Medium, ok bool, err error) {
 			Duration: parseSeconds(TextOf(row, FieldDuration)), Focus: focus, Silent: play.Silent, FrameRate: play.FrameRate,
 		},
 		Owner: rec.Owner, PreviewType: rec.PreviewType, PreviewSize: rec.PreviewSize, VideoSize: play.VideoSize, UsedBy: TextOf(row, FieldUsedBy), Source: TextOf(row, FieldSource),
+		Hashes: TextOf(row, FieldHashes),
 	}
-	if m.Media = Shown(file, m); m.Source != "" {
-		m.Copy = cmp.Or(TextOf(row, FieldCopy), file)
+	if m.Media, m.Copy = Shown(file, m), TextOf(row, FieldCopy); m.Source != "" {
+		m.Copy = cmp.Or(m.Copy, file)
 	}
 	custom.showIn(&m.Media)
 	return m, true, nil

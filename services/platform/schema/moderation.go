@@ -36,6 +36,7 @@ func ReportsInSlot(user, state, after string, limit int) store.Range {
 // DecodeReport reads the row of a report, with the changes that moderators have made to it.
 func DecodeReport(row crdt.Row) (social.Report, error) {
 	r, err := DecodeDocument[social.Report](row)
+	r.ExpiresAt = TimeOf(row, FieldReportExpires)
 	if f, ok := row.Field(FieldAssignee); ok {
 		r.Assignee = string(f.Value)
 	}
@@ -67,7 +68,11 @@ func FileReport(r social.Report, fields ...store.FieldValue) []store.Mutation {
 
 // duplicateKey returns a key prefix that duplicate reports share.
 func duplicateKey(r social.Report) string {
-	return cmp.Or(r.Post, r.Job, r.Against, r.Kind) + separator + cmp.Or(r.Reporter, r.User) + separator
+	var object string
+	if r.Object != "" {
+		object = social.DerivedID(0, time.UnixMilli(0), r.Object)
+	}
+	return cmp.Or(r.Post, r.Job, r.Against, r.Message, r.Channel, object, r.Kind) + separator + cmp.Or(r.Reporter, r.User) + separator
 }
 
 // LatestDuplicate selects the account's index row for the latest duplicate of r.
@@ -110,6 +115,9 @@ func PutActionNotice(a social.Action, excerpt string) store.Mutation {
 	m := store.Mutation{
 		Key: Notice(a.User, a.ID), Op: store.Put, Value: EncodeNotice(social.Notice{Kind: social.NoticeModerated, At: a.CreatedAt}),
 		Fields: []store.FieldValue{Text(FieldNoticeAct, string(a.Action)), Text(FieldNoticeReason, a.Reason), Text(FieldNoticePost, a.Post)},
+	}
+	if !a.EndsAt.IsZero() {
+		m.Fields = append(m.Fields, Time(FieldNoticeEnd, a.EndsAt))
 	}
 	if excerpt != "" {
 		m.Fields = append(m.Fields, Text(FieldNoticeText, excerpt))

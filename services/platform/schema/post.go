@@ -42,6 +42,12 @@ func Vote(post, user string) store.Key { return pair(FamilyVote, post, user) }
 // Reply is the key of a reply, under the post that it replies to.
 func Reply(post, reply string) store.Key { return pair(FamilyReply, post, reply) }
 
+// HiddenReply is the key that records that a user hides a reply in one of their threads.
+func HiddenReply(user, reply string) store.Key { return pair(FamilyHiddenReply, user, reply) }
+
+// AutoDelete is the key of a Document of a user's social.AutoDelete.
+func AutoDelete(user string) store.Key { return pair(FamilyAutoDelete, user, "posts") }
+
 // Quote is the key of a quoting post, under the post that it quotes.
 func Quote(post, quote string) store.Key { return pair(FamilyQuote, post, quote) }
 
@@ -372,7 +378,7 @@ func Extras(p social.Post) (fields []store.FieldValue) {
 		Text(FieldWarning, p.ContentWarning), Flag(FieldSensitive, p.Sensitive), Text(FieldQuote, p.Quote),
 		Flag(FieldUnlisted, p.Visibility == social.Unlisted), Text(FieldLanguage, p.Language),
 		Text(FieldQuotePolicy, string(p.QuotePolicy)), Flag(FieldLocalOnly, p.LocalOnly),
-		Text(FieldInGroup, p.Group), Flag(FieldMissingParent, p.MissingParent),
+		Text(FieldInGroup, p.Group), Flag(FieldMissingParent, p.MissingParent), Text(FieldReplyPolicy, string(p.ReplyPolicy)),
 	} {
 		if len(f.Value) > 0 {
 			fields = append(fields, f)
@@ -387,7 +393,7 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 	}
 	p.ContentWarning, p.Quote, p.Pinned = TextOf(row, FieldWarning), TextOf(row, FieldQuote), IsSet(row, FieldPinned)
 	p.Sensitive, p.Language = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked), TextOf(row, FieldLanguage)
-	p.QuotePolicy = social.QuotePolicy(TextOf(row, FieldQuotePolicy))
+	p.QuotePolicy, p.ReplyPolicy = social.QuotePolicy(TextOf(row, FieldQuotePolicy)), social.ReplyPolicy(TextOf(row, FieldReplyPolicy))
 	p.LocalOnly, p.QuoteApproval, p.ReplyTo = IsSet(row, FieldLocalOnly), TextOf(row, FieldQuoteApproval), cmp.Or(p.ReplyTo, TextOf(row, FieldLateParent))
 	p.Group, p.MissingParent = TextOf(row, FieldInGroup), p.ReplyTo == "" && IsSet(row, FieldMissingParent)
 	p.CreatedAt = cmp.Or(TimeOf(row, FieldPublished), p.CreatedAt)

@@ -23,6 +23,11 @@ func Silence() Sanction { return Sanction{Act: social.ActSilence, Field: FieldSi
 // Suspension returns the sanction that suspends an account.
 func Suspension() Sanction { return Sanction{Act: social.ActSuspend, Field: FieldSuspended} }
 
+// AccountSanctions returns all sanctions that apply to accounts.
+func AccountSanctions() []Sanction {
+	return []Sanction{Silence(), Suspension(), {Act: social.ActDisable, Field: FieldDisabled}, {Act: social.ActSensitive, Field: FieldSensitized}}
+}
+
 // SensitiveMark returns the sanction that marks a post as sensitive.
 func SensitiveMark(post string) Sanction {
 	return Sanction{Act: social.ActMarkSensitive, Field: FieldMarked, Post: post}
@@ -49,17 +54,29 @@ type LoggedAction struct {
 	// ended without an entry, and such a restore does not say what it lifted.
 	IsLegacy  bool
 	sanctions []string
+	// Mailboxes has FieldMailboxes, and is nil without it. Files has FieldFileHashes.
+	Mailboxes []string
+	Files     FileHashes
 }
 
 // DecodeLoggedAction reads the row of an Action.
 func DecodeLoggedAction(row crdt.Row) (LoggedAction, error) {
 	a, err := DecodeDocument[social.Action](row)
 	sanctions, unread := decodeTexts(row, FieldSanctions)
-	return LoggedAction{a, !IsSet(row, FieldSanctions), sanctions}, cmp.Or(err, unread)
+	e := LoggedAction{Action: a, IsLegacy: !IsSet(row, FieldSanctions), sanctions: sanctions, Mailboxes: Mailboxes(row)}
+	err = cmp.Or(err, unread, decodeOptional(row, FieldFileHashes, &e.Files))
+	return e, err
 }
 
 // History is the audit log of an account, oldest first.
 type History []LoggedAction
+
+// IsUndone reports whether a later action has lifted one, or granted its appeal.
+func (h History) IsUndone(id string) bool {
+	return slices.ContainsFunc(h, func(e LoggedAction) bool {
+		return e.Action.Action == social.ActRestore && (e.Undoes == id || slices.Contains(e.sanctions, id))
+	})
+}
 
 // InForce returns the IDs of the actions that keep a sanction in force on the row of an account or post.
 func (h History) InForce(s Sanction, row crdt.Row) []string {

@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"cmp"
+
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -18,9 +20,9 @@ func Staff() store.Range { return Of(FamilyStaff, social.Operators, "", false, m
 // SignUpSent is the key that notifies a moderator of a sign-up. It is written with the account.
 func SignUpSent(user, moderator string) store.Key { return pair(FamilySignUpSent, user, moderator) }
 
-// ReportSent is the key that notifies a moderator of a complaint. It is written with the report.
+// ReportSent is the key that notifies a moderator of a report. It is written with the report.
 func ReportSent(r social.Report, moderator string) store.Key {
-	return pair(FamilyReportSent, r.User, r.ID+separator+r.Reporter+separator+moderator)
+	return pair(FamilyReportSent, r.User, r.ID+separator+cmp.Or(r.Reporter, r.User)+separator+moderator)
 }
 
 // Warned is the key that notifies an account of an action. The account is also the notification's
@@ -32,3 +34,11 @@ func (t StoredNotification) RecordID() string { return Last(store.Key{Sort: t.Re
 
 // Reported returns the id of the account that a notification of a report is about.
 func (t StoredNotification) Reported() string { return First(store.Key{Sort: t.Record}) }
+
+// NewCaseDelivery returns the mutation that queues an event about a report or an action, unless it is queued. The details
+// have its ID in place of a post's. dated is an ID with the time of the event.
+func NewCaseDelivery(user, webhook, event, dated, id string) store.Mutation {
+	m := NewDeliveryOf(user, webhook, event, dated, EventDetails{Post: social.Post{ID: id, Visibility: social.Direct}})
+	m.If = store.IfAbsent
+	return m
+}

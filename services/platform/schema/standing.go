@@ -59,13 +59,16 @@ func StandingOf(row crdt.Row) social.Standing {
 	switch {
 	case IsSet(row, FieldSuspended), IsSet(row, FieldSuspendedThere):
 		return social.Suspended
-	case IsSet(row, FieldPending):
+	case IsSet(row, FieldPending), IsSet(row, FieldUnconfirmed):
 		return social.Pending
 	case IsSet(row, FieldSilenced):
 		return cmp.Or(DomainStanding(row), social.Silenced)
 	}
 	return DomainStanding(row)
 }
+
+// IsLockedOut reports whether nothing may act for the account of a user row.
+func IsLockedOut(row crdt.Row) bool { return StandingOf(row).Hidden() || IsSet(row, FieldDisabled) }
 
 // SetStanding returns the mutations that change fields on which StandingOf depends.
 func SetStanding(user string, fields ...store.FieldValue) []store.Mutation {

@@ -22,6 +22,7 @@ func PostingDefaults(row crdt.Row) social.PostingDefaults {
 		LocalOnly:  IsSet(row, FieldDefaultLocalOnly),
 
 		QuotePolicy: social.QuotePolicy(TextOf(row, FieldDefaultQuotePolicy)),
+		ReplyPolicy: social.ReplyPolicy(TextOf(row, FieldReplyPolicy)),
 	}
 }
 

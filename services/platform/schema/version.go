@@ -42,6 +42,9 @@ var (
 	ServerTakeover     = feature(Feature{Name: "taking over a Mastodon server", Version: 5})
 	StoredIndexes      = feature(Feature{Name: "indexes that keep long lists and large counts fast", Version: 5})
 	ClusterSettings    = feature(Feature{Name: "settings that are stored in the cluster", Version: 5})
+	ModerationTools    = feature(Feature{Name: "purges, rules for sign-ups, actions with an end, disable and sensitive, and removing other things than posts", Version: 5})
+	MemberControls     = feature(Feature{Name: "reply policies, hidden replies and automatic deletion", Version: 5})
+	CaseRecords        = feature(Feature{Name: "evidence for appeals, mailbox blocks by suspension, and email and events for staff", Version: 5, Before: omitted})
 	LateMentions       = feature(Feature{Name: "mentions of names that were unreachable", Version: 5, Before: omitted})
 
 	safeAdditions = Feature{Version: 5, Before: written}
@@ -71,10 +74,21 @@ func (v ClusterVersion) Pending() (names []string) {
 	return names
 }
 
+// SettingFeature returns the feature that a community setting needs, by its name.
+func SettingFeature(name string) Feature {
+	switch name {
+	case "restrict_moderators":
+		return RestrictModerators
+	case "require_email", "proof_of_work", "ip_days", "approval_when_unattended":
+		return ModerationTools
+	}
+	return Feature{}
+}
+
 // Accepts reports whether a row of a backup needs no feature that is not enabled yet.
 func (v ClusterVersion) Accepts(e store.Entry) bool {
 	k, lacks := KindOf(e.Key.Family), func(f Feature) bool { return f.Before != written && !v.Enables(f) }
-	if lacks(k.Feature) || lacks(RestrictModerators) && e.Key == Setting("restrict_moderators") {
+	if lacks(k.Feature) || e.Key.Family == FamilySetting && lacks(SettingFeature(Last(e.Key))) {
 		return false
 	}
 	return !slices.ContainsFunc(e.Row.Fields, func(f crdt.Field) bool { return len(f.Value) > 0 && lacks(k.Field(f.ID).Feature) })

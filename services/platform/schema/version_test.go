@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 
 	"grapevine/services/platform/schema"
@@ -15,7 +16,6 @@ import (
 func TestWhatThePreviousReleaseDoesNotKnowDeclaresAFeature(t *testing.T) {
 	t.Parallel()
 	const released = "e06a0e7f" // changes only with PreviousVersion
-	newSettings := map[string]schema.Feature{"RestrictModerators": schema.RestrictModerators}
 	previous := schema.ClusterVersion(func() int { return schema.PreviousVersion })
 	var known []string
 	for family, k := range schema.Kinds() {
@@ -27,7 +27,7 @@ func TestWhatThePreviousReleaseDoesNotKnowDeclaresAFeature(t *testing.T) {
 	}
 	for _, settings := range []any{social.Settings{}, social.DomainRule{}} {
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(settings)) {
-			if previous.Enables(newSettings[f.Name]) {
+			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); previous.Enables(schema.SettingFeature(name)) {
 				known = append(known, f.Name)
 			}
 		}

@@ -1,5 +1,5 @@
-// Package sweep converts or removes the rows of earlier releases in the background. The previous release must be
-// able to read the result.
+// Package sweep converts or removes outdated rows in the background: those of earlier releases, and those that expire.
+// The previous release must be able to read the result.
 package sweep
 
 import (
@@ -48,10 +48,10 @@ type Sweeper struct {
 func (s *Sweeper) Run(ctx context.Context) {
 	for wait := s.Delay; sleep(ctx, wait); {
 		if fixed, err := s.sweep(ctx); err != nil {
-			s.Logger.Debug("could not update the rows of an earlier release; will retry", "of", s.Name, "err", err)
+			s.Logger.Debug("could not update outdated rows; will retry", "of", s.Name, "err", err)
 			wait = sweepRetry
 		} else if wait = sweepEvery; fixed > 0 {
-			s.Logger.Info("updated the rows of an earlier release", "of", s.Name, "rows", fixed)
+			s.Logger.Info("updated outdated rows", "of", s.Name, "rows", fixed)
 		}
 	}
 }

@@ -44,6 +44,9 @@ func (im *importer) postingDefaults(ctx context.Context, patch social.PostingDef
 	if patch.QuotePolicy != nil && (patch.QuotePolicy.Limit() == "" || now.QuotePolicy == social.QuoteNobody) {
 		patch.QuotePolicy = nil
 	}
+	if patch.ReplyPolicy != nil && (patch.ReplyPolicy.Limit() == "" || now.ReplyPolicy == social.ReplyMentioned) {
+		patch.ReplyPolicy = nil
+	}
 	patch.Sensitive, patch.LocalOnly = enableOnly(patch.Sensitive != nil && *patch.Sensitive), enableOnly(patch.LocalOnly != nil && *patch.LocalOnly)
 	_, err = im.Users.SetPostingDefaults(ctx, im.who, im.who.User, patch)
 	return err

@@ -75,7 +75,7 @@ func (now state) closeUser(row crdt.Row, history schema.History, taken time.Time
 	if role := schema.TextOf(row, schema.FieldRole); role != "" && !canLogIn {
 		row, run.Notes = withChanges(row, schema.Text(schema.FieldRole, "")), append(run.Notes, fmt.Sprintf(noteRole, role))
 	}
-	row = withChanges(row, history.Corrections(row, schema.Silence(), schema.Suspension())...)
+	row = withChanges(row, history.Corrections(row, schema.AccountSanctions()...)...)
 	if standing := schema.StandingOf(row); standing != "" {
 		run.Notes = append(run.Notes, fmt.Sprintf(noteStanding, standing))
 	}
@@ -165,7 +165,7 @@ func (a account) closePost(e store.Entry) (rows []store.Entry, note string) {
 	for _, act := range a.history {
 		switch {
 		case act.Post != id:
-		case act.Action.Action == social.ActRemove:
+		case act.Action.Action == social.ActRemove && !a.history.IsUndone(act.ID), act.Action.Action == social.ActPurge:
 			return nil, ""
 		case act.Action.Action == social.ActMarkSensitive:
 			e.Row = withChanges(e.Row, schema.Text(schema.FieldMarked, act.ID))
@@ -179,6 +179,9 @@ func (a account) closePost(e store.Entry) (rows []store.Entry, note string) {
 	}
 	if limits.HasWarning && !schema.IsSet(e.Row, schema.FieldWarning) {
 		fields, note = append(fields, schema.Text(schema.FieldWarning, genericWarning)), noteWarnings
+	}
+	if limits.ReplyPolicy != "" {
+		fields = append(fields, schema.Text(schema.FieldReplyPolicy, string(limits.ReplyPolicy)))
 	}
 	if limits.QuotePolicy != "" {
 		fields = append(fields, schema.Text(schema.FieldQuotePolicy, string(limits.QuotePolicy)))

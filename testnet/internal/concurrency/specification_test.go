@@ -20,7 +20,7 @@ var specification = map[string][]check{
 	"accounts":   slices.Concat(profiles, relations, accounts),
 	"posts":      slices.Concat(posts, responses, media, edits),
 	"reading":    slices.Concat(lists, filters, notifications, deliveries, jobs, settings),
-	"moderation": slices.Concat(announcements, trends, moderation, applicants),
+	"moderation": slices.Concat(announcements, trends, bans, moderation, applicants),
 	"community":  slices.Concat(community, federation),
 	long:         domainRules,
 }
@@ -30,7 +30,7 @@ const long = "long"
 
 var profiles = []check{
 	patch{send: each{`PATCH /v1/users/$me`}, fields: changes{`{"fields":[{"name":"a","value":"b"}]}`: ""}},
-	patch{send: each{`PATCH /v1/users/$me/posting-defaults`}, fields: changes{`{"language":"de"}`: "", `{"quote_policy":"nobody"}`: ""}},
+	patch{send: each{`PATCH /v1/users/$me/posting-defaults`}, fields: changes{`{"language":"de"}`: "", `{"quote_policy":"nobody"}`: "", `{"reply_policy":"mentioned"}`: ""}},
 	patch{
 		send: each{`PATCH /api/v1/accounts/update_credentials`, `PUT|PATCH /api/v1/profile`}, read: `GET /api/v1/accounts/verify_credentials`,
 		fields: changes{
@@ -174,6 +174,7 @@ var posts = []check{
 		`PATCH /v1/posts/$post {"poll":{"options":["red","white"],"ends_at":"$tomorrow"}}`: `{"poll":{}}`,
 		`PATCH /v1/posts/$post {"text":"changed"}`:                                         `{"text":"changed"}`,
 		`PUT /v1/posts/$post/quote-policy {"quote_policy":"nobody"}`:                       `{"quote_policy":"nobody"}`,
+		`PUT /v1/posts/$post/reply-policy {"reply_policy":"mentioned"}`:                    `{"reply_policy":"mentioned"}`,
 		`PUT /v1/posts/$post/pin`:                                                          `{"pinned":true}`,
 	}},
 	merge{read: `GET /v1/posts/$poll`, changes: changes{
@@ -202,6 +203,8 @@ var posts = []check{
 }
 
 var responses = []check{
+	repeat{send: each{`PUT /v1/posts/$reply/hidden`}, undo: each{`DELETE /v1/posts/$reply/hidden`}, read: `visitor: GET /v1/posts/$post/thread`, shows: none},
+	repeat{send: each{`PUT /v1/auto-delete {"days":30}`}, read: `GET /v1/auto-delete`, shows: `{"days":30}`},
 	repeat{
 		send: each{`PUT /v1/posts/$theirs/like`, `POST /api/v1/statuses/$theirs/favourite`},
 		undo: each{`DELETE /v1/posts/$theirs/like`, `POST /api/v1/statuses/$theirs/unfavourite`}, read: `GET /v1/posts/$theirs`, shows: `{"counts":{"likes":1}}`,
@@ -477,6 +480,28 @@ var moderation = []check{
 	limit{most: social.MaxFilters, family: schema.FamilyFilter, rows: `$community/*`, send: each{`admin: POST /v1/moderation/filters {"action":"block","phrase":"w$n"}`}},
 }
 
+var bans = []check{
+	repeat{
+		send: each{`admin: DELETE /v1/moderation/sign-up-rules/networks/$ip_block`, `admin: DELETE /api/v1/admin/ip_blocks/$ip_block`},
+		read: `admin: GET /api/v1/admin/ip_blocks/$ip_block`, shows: gone,
+	},
+	repeat{send: each{`admin: DELETE /api/v1/admin/canonical_email_blocks/$mailbox_block`}, read: `admin: GET /v1/moderation/sign-up-rules/mailboxes`, shows: none},
+	repeat{send: each{`admin: DELETE /api/v1/admin/email_domain_blocks/$mail_domain_block`}, read: `admin: GET /v1/moderation/sign-up-rules/mail-domains`, shows: none},
+	repeat{send: each{`admin: POST /v1/moderation/sign-up-rules/mail-domains/import spam.example`}, read: `admin: GET /v1/moderation/sign-up-rules/mail-domains`, shows: one},
+	exactly{times: 1, send: each{
+		`admin: POST /v1/moderation/sign-up-rules/networks {"value":"10.1.0.0/16"}`, `admin: POST /api/v1/admin/ip_blocks {"ip":"10.2.0.0/16","severity":"sign_up_block"}`,
+		`admin: POST /api/v1/admin/canonical_email_blocks {"email":"a@junk.example"}`, `admin: POST /api/v1/admin/email_domain_blocks {"domain":"junk.example"}`,
+	}},
+	patch{send: each{`admin: PATCH /api/v1/admin/ip_blocks/$ip_block`}, fields: changes{`{"ip":"10.8.0.0/16"}`: "", `{"comment":"a"}`: ""}},
+	patch{send: each{`admin: PUT /api/v1/admin/ip_blocks/$ip_block`}, fields: changes{`{"severity":"no_access"}`: "", `{"comment":"a"}`: "", `{"expires_in":6000}`: `{"expires_at":"*"}`}},
+	repeat{send: each{adminAccount + `/action {"type":"disable"}`}, undo: each{adminAccount + `/enable`}, read: `admin: GET /api/v1/admin/accounts/$other`, shows: `{"disabled":true}`},
+	repeat{send: each{adminAccount + `/action {"type":"sensitive"}`}, undo: each{adminAccount + `/unsensitive`}, read: `admin: GET /api/v1/admin/accounts/$other`, shows: `{"sensitized":true}`},
+	repeat{
+		given: each{adminAccount + `/action {"type":"suspend","text":"$other_name"}`}, send: each{`visitor: POST /v1/suspended/delete {"username":"$other_name","password":"$password"}`},
+		read: `admin: GET /api/v1/admin/accounts/$other`, shows: gone,
+	},
+}
+
 var applicants = []check{
 	repeat{
 		given: each{`admin: PATCH /v1/moderation/settings {"sign_up":"approval"}`}, send: each{adminAccount + `/approve`},
@@ -588,7 +613,7 @@ var exempt = map[string]each{
 		`POST /v1/moderation/blocklist-subscriptions/{id}/apply`, `DELETE /v1/moderation/blocklist-subscriptions/{id}`,
 	},
 	"it creates something new each time, with no limit and no Idempotency-Key": {
-		`POST /v1/media`, `POST /api/v1/media`, `POST /api/v2/media`, `POST /api/v1/apps`, `POST /v1/cluster/application-keys`,
+		`POST /v1/media`, `POST /api/v1/media`, `POST /api/v2/media`, `POST /api/v1/apps`, `POST /v1/cluster/application-keys`, `POST /v1/moderation/users/{user}/export`,
 	},
 	"it only hands out a code or a secret; the route that takes it has a case": {
 		`POST /v1/password-resets`, `POST /v1/moderation/users/{user}/reset`, `POST /api/v1/emails/confirmations`, `POST /oauth/authorize`,
@@ -597,7 +622,7 @@ var exempt = map[string]each{
 	"if an older position wins, changes are only delivered again, which consumers must expect": {`POST /v1/changes/groups/{name}`},
 	"it needs a trending link, and then does what the routes for tags and posts do":            {adminTrends + `links/{id}/approve`, adminTrends + `links/{id}/reject`},
 	"it writes nothing": {
-		`POST /oauth/userinfo`, `POST /api/v1/admin/accounts/{id}/enable`, `POST /api/v1/admin/accounts/{id}/unsensitive`,
+		`POST /oauth/userinfo`, `POST /api/v1/admin/measures`, `POST /api/v1/admin/canonical_email_blocks/test`, `POST /v1/suspended/export`,
 		`POST /api/v1/collections`, `POST /api/v1/statuses/{id}/translate`,
 	},
 }

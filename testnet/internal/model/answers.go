@@ -84,25 +84,33 @@ func (m *Model) searchPosts(viewer, word string) []string {
 	return ids
 }
 
-// ancestors returns the posts above a post in its thread that the viewer may see, the most distant
-// first. It stops at a deleted one.
-func (m *Model) ancestors(viewer, id string) []string {
-	var up []string
-	for p := m.posts[m.posts[id].replyTo]; p != nil; p = m.posts[p.replyTo] {
-		if m.sees(viewer, p.id) {
-			up = append(up, p.id)
+// isDetached reports whether a block keeps a reply out of a thread that first has begun.
+func (m *Model) isDetached(first string, reply *post) bool {
+	return reply.author != first && (m.blocked(first, reply.author) || m.blocked(m.posts[reply.replyTo].author, reply.author))
+}
+
+// lineage returns the posts from the first of a thread down to one. It begins below a deleted post, or with a detached reply.
+func (m *Model) lineage(id string) []string {
+	if p := m.posts[id]; m.posts[p.replyTo] != nil {
+		if above := m.lineage(p.replyTo); !m.isDetached(m.posts[above[0]].author, p) {
+			return append(above, id)
 		}
 	}
-	slices.Reverse(up)
-	return up
+	return []string{id}
+}
+
+// ancestors returns the posts above a post in its thread that the viewer may see, the most distant first.
+func (m *Model) ancestors(viewer, id string) []string {
+	return slices.DeleteFunc(m.lineage(id), func(above string) bool { return above == id || !m.sees(viewer, above) })
 }
 
 // descendants returns the replies to a post and to its replies, depth first. It omits replies that
-// the viewer may not see, and muted ones with everything below them.
+// the viewer may not see, and muted or detached ones with everything below them.
 func (m *Model) descendants(viewer, id string) []string {
 	var down []string
 	for _, reply := range m.replies(id) {
 		switch {
+		case len(m.lineage(reply)) == 1:
 		case !m.sees(viewer, reply):
 			down = append(down, m.descendants(viewer, reply)...)
 		case m.unmuted(viewer, reply):

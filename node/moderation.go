@@ -1,0 +1,40 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"grapevine/node/front/s3"
+	"grapevine/services/moderation"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/timers"
+	"grapevine/store"
+)
+
+// startModeration starts the background work of moderation, and the timers of all services.
+func (n *Node) startModeration(moderators *moderation.Service) {
+	n.checkBlocklists(moderators)
+	n.sweep(moderators.Retention(n.clock.Earliest))
+	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
+	n.parts.add("the list of staff after an upgrade", n.onceServing(moderators.ListStaff))
+	n.parts.add("the mailbox blocks after an upgrade", n.onceServing(moderators.BlockMailboxes))
+	n.parts.add("the watch for absent moderators", n.onceSureOfTime(func(ctx context.Context) { moderators.WatchAttendance(ctx, n.leadsSlot) }))
+
+	runner := timers.Runner{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Now: n.clock.Earliest, Handlers: moderators.Timers(), Log: n.log}
+	runner.Handlers[schema.ConfirmationEnds], runner.Handlers[schema.OldPostsDue] = moderators.Users.DeleteUnconfirmed, moderators.Posts.DeleteOld
+	n.parts.add("timers", n.onceSureOfTime(runner.Run))
+}
+
+// publishedObject implements moderation.Service.Object.
+func (n *Node) publishedObject(ctx context.Context, bucket, key string) (found schema.BucketObject, isPublic bool, _ error) {
+	b, err := n.objects.Bucket(ctx, bucket)
+	if found.Owner, found.Bucket = b.Owner, b.Name; err == nil {
+		found.Object, err = n.objects.Get(ctx, b, key)
+	}
+	return found, err == nil && s3.IsPublic(b, found.Object), err
+}
+
+// backupsHolding implements moderation.Service.Backups.
+func (n *Node) backupsHolding(ctx context.Context, blocks []store.BlockID, since time.Time) ([]string, error) {
+	return n.scheduled.Holding(ctx, blocks, since)
+}

@@ -1,0 +1,93 @@
+package users
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+const (
+	pending     = "the account is pending a moderator's approval"
+	awaitsEmail = "the account is missing a confirmed email address"
+)
+
+var (
+	errPending     = social.Errorf(social.Forbidden, "%s; try again later", pending)
+	errUnconfirmed = &social.Error{Kind: social.Forbidden, Err: errPending, Detail: awaitsEmail + "; open the link in the email"}
+)
+
+// standingError returns the error that explains why an account cannot log in, if so.
+func (s *Service) standingError(ctx context.Context, a account) error {
+	switch address := cmp.Or(a.Email, a.NewEmail); {
+	case a.suspension != "":
+		return s.suspensionError(ctx, a)
+	case a.user.Unconfirmed:
+		if s.limitConfirmation(ctx, address) == nil {
+			_ = s.sendConfirmation(ctx, a, social.RequestLanguages(ctx)) // the first code may have expired
+		}
+		return social.Errorf(social.Forbidden, "%s; open the link in the email to %s", awaitsEmail, address)
+	case a.user.Standing != social.Pending:
+		return nil
+	case address != "":
+		return social.Errorf(social.Forbidden, "%s; an email will go to %s when it is approved", pending, address)
+	}
+	return social.Errorf(social.Forbidden, "%s; it has no email address to notify, so try logging in again later", pending)
+}
+
+func (s *Service) suspensionError(ctx context.Context, a account) error {
+	row, err := s.rows.Get(ctx, schema.Action(a.suspension))
+	if err != nil {
+		return fmt.Errorf("read the suspension of %s: %w", a.user.ID, err)
+	}
+	act, err := schema.DecodeDocument[social.Action](row)
+	if err != nil {
+		return err
+	}
+	state := "suspended"
+	if act.Action == social.ActDisable {
+		state = "disabled"
+	}
+	if !act.EndsAt.IsZero() {
+		state += " until " + act.EndsAt.Format(time.RFC3339)
+	}
+	return social.Errorf(social.Forbidden, "the account is %s: “%s”; you can appeal once with POST /v1/appeals", state, act.Reason)
+}
+
+// lockedOut authenticates the owner of a suspended or disabled account, who has no token.
+func (s *Service) lockedOut(ctx context.Context, username, password string) (account, error) {
+	a, err := s.identify(ctx, username, password)
+	if err == nil && a.suspension == "" {
+		err = social.Errorf(social.Conflict, "the account is not suspended; log in and use its token")
+	}
+	return a, err
+}
+
+// Suspension authenticates the owner of a suspended or disabled account for an appeal, and also returns the id of the action.
+func (s *Service) Suspension(ctx context.Context, username, password string) (who social.Identity, action string, err error) {
+	a, err := s.lockedOut(ctx, username, password)
+	return social.Identity{User: a.user.ID}, a.suspension, err
+}
+
+// AsLockedOut authenticates the owner of a suspended or disabled account as a login would. It returns the context of
+// WithOwner, for exporting or deleting the account.
+func (s *Service) AsLockedOut(ctx context.Context, c social.Credentials) (context.Context, social.Identity, error) {
+	a, err := s.lockedOut(ctx, c.Username, c.Password)
+	if err == nil {
+		err = s.checkSecondFactor(ctx, a, c.Code)
+	}
+	if err != nil {
+		return ctx, social.Identity{}, err
+	}
+	return WithOwner(ctx, a.user.ID), social.Identity{User: a.user.ID}, nil
+}
+
+type ownerKey struct{}
+
+// WithOwner returns a context in which Get finds an account even though it is hidden.
+func WithOwner(ctx context.Context, user string) context.Context {
+	return context.WithValue(ctx, ownerKey{}, user)
+}

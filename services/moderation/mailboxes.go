@@ -1,0 +1,55 @@
+package moderation
+
+import (
+	"context"
+
+	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/lookup"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Each suspension has rules of its own for the account's mailboxes, whose IDs follow from the action. So lifting
+// one leaves those of other suspensions and of admins, in whichever order the sides of a split meet.
+
+// mailboxesUpdated is the state of an action's timer once updateMailboxes has run.
+const mailboxesUpdated = "mailboxes updated"
+
+// hashesOf includes an unconfirmed address, since an account works without confirming it.
+func hashesOf(mailbox social.Mailbox) (hashes []string) {
+	for _, address := range []string{mailbox.Address, mailbox.Unconfirmed} {
+		if address != "" {
+			hashes = append(hashes, text.MailboxHashes(address)[0])
+		}
+	}
+	return hashes
+}
+
+// updateMailboxes adds the rules of a suspension, or removes those of the suspensions that were lifted.
+func (s *Service) updateMailboxes(ctx context.Context, a social.Action) (changed bool, _ error) {
+	if a.Action != social.ActSuspend && a.Action != social.ActRestore {
+		return false, nil
+	}
+	history, err := lookup.History(ctx, s.Rows, a.User)
+	var ms []store.Mutation
+	for _, e := range history {
+		for _, hash := range e.Mailboxes {
+			r := social.SignUpRule{
+				ID: social.DerivedID(0, e.CreatedAt, e.ID, hash), List: social.BlockedMailboxes, CreatedAt: e.CreatedAt, User: e.User, Username: e.Username,
+				NewSignUpRule: social.NewSignUpRule{Value: hash, Effect: social.EffectBlock, ExpiresAt: e.EndsAt},
+			}
+			if history.IsUndone(e.ID) {
+				ms = append(ms, schema.RemoveSignUpRule(r)...)
+			} else if e.ID == a.ID {
+				ms = append(ms, schema.PutSignUpRule(r)...)
+			}
+		}
+	}
+	if len(ms) == 0 {
+		return false, err
+	}
+	_, err = s.Rows.Write(ctx, store.Write{Mutations: append(ms, policy.ListChanged(social.SignUpRule{List: social.BlockedMailboxes})...)})
+	return true, err
+}

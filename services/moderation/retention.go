@@ -1,0 +1,77 @@
+package moderation
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/sweep"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Retention returns the task that deletes evidence and IP addresses when their time is over. now must not be ahead.
+func (s *Service) Retention(now func() time.Time) sweep.Task {
+	expire := map[store.Family]func(context.Context, store.Entry, time.Time) ([]store.Mutation, error){
+		schema.FamilyReport: s.expireReport, schema.FamilyEvidence: s.expireCase, schema.FamilyUsedIP: s.expireIP,
+	}
+	return sweep.Task{
+		Name: "evidence and IP addresses", Delay: 10 * time.Minute, Families: func(f store.Family) bool { return expire[f] != nil },
+		Fix: func(ctx context.Context, page []store.Entry) (fixed int, _ error) {
+			for _, e := range page {
+				ms, err := expire[e.Key.Family](ctx, e, now())
+				if err == nil && len(ms) > 0 {
+					_, err = s.Rows.Write(ctx, store.Write{Mutations: ms})
+					fixed++
+				}
+				if unlessMissing(err) != nil {
+					return fixed, err
+				}
+			}
+			return fixed, nil
+		},
+	}
+}
+
+// expireReport dismisses a report that has kept its evidence for too long, and deletes a resolved one that has outlived its account.
+func (s *Service) expireReport(ctx context.Context, e store.Entry, now time.Time) ([]store.Mutation, error) {
+	r, err := schema.DecodeReport(e.Row)
+	switch {
+	case err != nil || r.Kind == social.ReportSignUp:
+	case r.State == social.ReportResolved:
+		if rows, err := s.Rows.GetMany(ctx, []store.Key{schema.Departed(r.User)}); err != nil || rows[0].Exists() {
+			return []store.Mutation{schema.RemoveAsRead(e.Key, e.Row)}, err
+		}
+	case r.ExpiresAt.IsZero(): // it is held, was reopened, or is from an earlier release
+		return []store.Mutation{{Key: e.Key, Op: store.Update, Fields: s.evidenceFields(&r, nil)}}, nil
+	case now.After(r.ExpiresAt):
+		reason := fmt.Sprintf("No moderator has decided within %d days.", social.EvidenceDays)
+		_, err := s.act(ctx, byOperator(social.NewAction{Action: social.ActDismiss, Report: r.ID, Reason: reason, Key: "expire " + r.ID}))
+		return nil, err
+	}
+	return nil, nil
+}
+
+func (s *Service) expireCase(ctx context.Context, e store.Entry, now time.Time) ([]store.Mutation, error) {
+	action := schema.Other(e.Key)
+	if now.Before(social.TimeOf(action).AddDate(0, 0, social.AppealDays)) {
+		return nil, nil
+	}
+	if _, err := s.first(ctx, schema.Report(social.ReportOpen, appealID(action))); social.KindOf(err) != social.NotFound {
+		return nil, err
+	}
+	return []store.Mutation{{Key: e.Key, Op: store.Remove}}, nil // file cleanup then removes its copies
+}
+
+func (s *Service) expireIP(ctx context.Context, e store.Entry, now time.Time) ([]store.Mutation, error) {
+	days, err := s.Policy.IPDays(ctx)
+	if used, _ := schema.DecodeDocument[social.UsedIP](e.Row); err != nil || isKept(used, days, now) {
+		return nil, err
+	}
+	return []store.Mutation{schema.RemoveAsRead(e.Key, e.Row)}, nil
+}
+
+func isKept(used social.UsedIP, days int, now time.Time) bool {
+	return days > 0 && now.Before(used.UsedAt.AddDate(0, 0, days))
+}
