@@ -54,6 +54,7 @@ export interface Settings {
   visibility?: Visibility;
   language?: string;
   quotePolicy?: QuotePolicy;
+  replyPolicy?: Schemas['NewPost']['reply_policy'];
   isLocal?: boolean;
   /** The recipients, if it is a direct message. */
   to: string[];

@@ -40,6 +40,7 @@ async function draftOf(post: Post): Promise<Draft> {
     visibility: post.visibility,
     language: post.language ?? '',
     quotePolicy: post.quote_policy ?? 'public',
+    replyPolicy: post.reply_policy ?? 'anyone',
     isLocal: Boolean(post.local_only),
     to: post.visibility === 'direct' ? readersOf(post) : answered,
     also: post.to ?? answered,

@@ -52,8 +52,9 @@ function contentOf(writing: Writing, part: Part, edited?: Post) {
 /** Only a followers-only post takes recipients from its text. */
 function audienceOf({ task, draft, visibility }: Writing): Schemas['NewPost'] {
   if (visibility === 'direct') return { visibility, to: task.isChat && task.replyTo ? readersOf(task.replyTo) : draft.to };
-  if (visibility === 'followers') return { visibility, to: draft.also.length > 0 ? draft.also : undefined, to_mentions: true };
-  return { visibility, quote_policy: draft.quotePolicy };
+  if (visibility === 'followers')
+    return { visibility, to: draft.also.length > 0 ? draft.also : undefined, to_mentions: true, reply_policy: draft.replyPolicy };
+  return { visibility, quote_policy: draft.quotePolicy, reply_policy: draft.replyPolicy };
 }
 
 /** What the member has not touched stays as the post has it now, since that may have been edited elsewhere meanwhile. */

@@ -2,7 +2,7 @@
 
 import { useMemo } from 'preact/hooks';
 import { plural, t } from '../core/i18n';
-import { audienceNames, quotePolicyNames } from '../posts/summary';
+import { audienceNames, quotePolicyNames, replyPolicies, replyPolicyNames } from '../posts/summary';
 import { isFederating } from '../store/community';
 import { postingDefaults } from '../store/posting';
 import { namesOf } from '../store/users';
@@ -88,6 +88,23 @@ function Quoting({ id, writing }: Props) {
   );
 }
 
+function Replying({ id, writing }: Props) {
+  const names = replyPolicyNames();
+  const policy = writing.draft.replyPolicy ?? postingDefaults.value.reply_policy ?? 'anyone';
+  return (
+    <Dropdown
+      id={id}
+      name="reply_policy"
+      label={t('Who may reply')}
+      icon="reply"
+      text={policy === 'anyone' ? '' : names[policy]}
+      options={replyPolicies.map((each) => [each, names[each]] as const)}
+      value={policy}
+      onChoose={(replyPolicy) => writing.set({ replyPolicy })}
+    />
+  );
+}
+
 export function SettingsRow({ id, writing, onDiscarded }: Props & { onDiscarded: () => void }) {
   const { visibility, isLocal } = writing;
   const { edit, to } = writing.task;
@@ -116,6 +133,7 @@ export function SettingsRow({ id, writing, onDiscarded }: Props & { onDiscarded:
       )}
       <Language id={id} writing={writing} />
       {!edit && (visibility === 'public' || visibility === 'unlisted') && <Quoting id={id} writing={writing} />}
+      {!edit && visibility !== 'direct' && <Replying id={id} writing={writing} />}
       {!edit && visibility !== 'direct' && isFederating.value && (
         <button
           type="button"
@@ -176,6 +194,7 @@ export function Hint({ writing, left }: { writing: Writing; left: number }) {
   const sentences = [
     writing.draft.after && t('This continues the posts that are already published.'),
     writing.isLocal && !writing.task.edit && t('Local only: this is not sent to other servers.'),
+    (writing.draft.replyPolicy ?? 'anyone') !== 'anyone' && isFederating.value && t('Other servers may still show all replies.'),
     ...audienceHints(writing),
   ];
   return (

@@ -15,11 +15,11 @@ function begin(newToken: string, user: User) {
   });
 }
 
-/** Returns false if the new account is awaiting approval. */
+/** Returns the new account. If it has a standing, it is awaiting approval or confirmation. */
 export async function signUp(body: Schemas['SignUp']) {
   const { session, ...user } = await api.post('/v1/users', { body }, { token: '' });
   if (!user.standing) begin(session.token, user);
-  return !user.standing;
+  return user;
 }
 
 export async function logIn(body: Schemas['Login']) {

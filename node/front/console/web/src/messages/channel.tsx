@@ -6,12 +6,16 @@ import { useChannel, useEvent } from '../core/live';
 import { useLoad } from '../core/load';
 import { useSendOnce } from '../core/once';
 import { isTouch } from '../core/preferences';
+import { isStaff, viewerID } from '../core/session';
 import type { Schemas } from '../core/types';
-import { loadUsers } from '../store/users';
+import { askToReportContent } from '../people/safety';
+import { loadUsers, userOf } from '../store/users';
 import { IconButton } from '../ui/button';
 import { isComposing } from '../ui/composing';
-import { Form, Submit, type Values } from '../ui/form';
+import { ask } from '../ui/dialog';
+import { Form, Submit, TextArea, type Values } from '../ui/form';
 import { Icon } from '../ui/icon';
+import { Menu, MenuItem } from '../ui/menu';
 import { Loading, Page, Pending, Tabs } from '../ui/page';
 import { Prose } from '../ui/text';
 import { askToCreate, askToOpen, channelPath, showMembers } from './channel-dialogs';
@@ -57,10 +61,33 @@ function Composer({ channel, onSent }: { channel: string; onSent: (message: Chan
   );
 }
 
+function MessageMenu({ of: { id, author, message }, onRemoved }: { of: ChannelMessage; onRemoved: () => unknown }) {
+  const remove = ({ reason }: Values) =>
+    api.post('/v1/moderation/actions', { body: { action: 'remove', message: id, reason } }).then(onRemoved);
+  const reason = <TextArea label={t('Reason')} name="reason" maxLength={2000} required />;
+  return (
+    <Menu>
+      <MenuItem icon="flag" data-act="report" class="danger" onClick={() => askToReportContent(userOf(author), { message: id }, message)}>
+        {t('Report message')}
+      </MenuItem>
+      {isStaff.value && (
+        <MenuItem icon="shield" data-act="remove" onClick={() => ask({ title: t('Remove'), about: id, isDangerous: true }, remove, reason)}>
+          {t('Remove')}
+        </MenuItem>
+      )}
+    </Menu>
+  );
+}
+
+async function reportChannel({ owner, name, title }: Schemas['Channel']) {
+  await loadUsers([owner]);
+  await askToReportContent(userOf(owner), { channel: name }, title);
+}
+
 export function Channel({ name: typed }: { name: string }) {
   const name = typed.toLowerCase();
   const joined = useLoad('channels', () => api.get('/v1/channels'), { isLive: true });
-  const { pages, messages, add } = useMessages(`channel ${name}`, async (cursor) => {
+  const { pages, messages, add, drop } = useMessages(`channel ${name}`, async (cursor) => {
     const page = await api.get('/v1/channels/{channel}', { channel: name, cursor, limit: pageSize });
     await loadUsers(page.items.map((m) => m.author));
     return page;
@@ -81,6 +108,9 @@ export function Channel({ name: typed }: { name: string }) {
       actions={
         <span>
           {own && <IconButton id="show-members" icon="people" label={t('Members')} onClick={() => showMembers(own)} />}
+          {own && own.owner !== viewerID.value && (
+            <IconButton id="report-channel" icon="flag" label={t('Report channel')} onClick={() => reportChannel(own)} />
+          )}
           <IconButton id="open-channel" icon="hash" label={t('Open a channel')} onClick={askToOpen} />
           <IconButton id="new-channel" icon="plus" label={t('New private channel')} onClick={askToCreate} />
         </span>
@@ -100,10 +130,13 @@ export function Channel({ name: typed }: { name: string }) {
         isGroup
         nothing={t('No messages in the last 7 days.')}
       >
-        {({ message, at }) => (
-          <Bubble note={<Clock at={at} />}>
-            <Prose text={message} />
-          </Bubble>
+        {(one) => (
+          <>
+            <Bubble note={<Clock at={one.at} />}>
+              <Prose text={one.message} />
+            </Bubble>
+            {one.author !== viewerID.value && <MessageMenu of={one} onRemoved={() => drop(one.id)} />}
+          </>
         )}
       </Log>
       <Composer channel={name} onSent={add} />

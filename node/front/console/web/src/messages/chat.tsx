@@ -27,14 +27,16 @@ const pause = 10 * 60_000; // a longer one ends a run of messages
 export function useMessages<T extends { id: string }>(key: string, read: (cursor: string | undefined) => Promise<Page<T>>) {
   const pages = usePages(key, read, { isLive: true });
   const [arrived, setArrived] = useState<T[]>([]);
+  const [dropped, setDropped] = useState<string[]>([]);
   const listed = pages.data?.items ?? [];
   const oldest = (pages.data?.next && listed.at(-1)?.id) || '';
   useEffect(() => setArrived((all) => all.filter(({ id }) => id > oldest && !listed.some((m) => m.id === id))), [pages.data]);
   const byID = new Map([...arrived, ...listed].map((m) => [m.id, m]));
   return {
     pages,
-    messages: [...byID.values()].sort((a, b) => (a.id < b.id ? -1 : 1)),
+    messages: [...byID.values()].filter((m) => !dropped.includes(m.id)).sort((a, b) => (a.id < b.id ? -1 : 1)),
     add: (message: T) => setArrived((all) => [...all, message].slice(-maxArrived)),
+    drop: (id: string) => setDropped((all) => [...all, id]),
   };
 }
 

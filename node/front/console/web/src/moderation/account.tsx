@@ -15,8 +15,9 @@ import { Editor, Select, type Values } from '../ui/form';
 import { Await, Pending } from '../ui/page';
 import { Outward } from '../ui/text';
 import { Avatar, Handle, Name, roleNames } from '../ui/user';
-import { ActButtons, remediesFor } from './actions';
+import { ActButtons, MoreActs, remediesFor } from './actions';
 import { canActOn, maxAtOnce, reloadAll, useCurrent, useList, withPeople } from './data';
+import { Links } from './links';
 import { DeedItem } from './log';
 import { Notes } from './notes';
 import { chosen, Facts, Pill, Section, StatePills, Words } from './parts';
@@ -34,7 +35,7 @@ const Summary = ({ user }: { user: User }) => (
           <Name user={user} /> <Handle user={user} />
         </h2>
         <StatePills user={user} />
-        <Pill text={!user.standing && t('In good standing')} tone="ok" />
+        <Pill text={!user.standing && !user.disabled && !user.sensitive && t('In good standing')} tone="ok" />
         <Facts>
           {!user.origin && t('Joined on {date}', { date: date(user.created_at) })}
           {user.standing !== 'suspended' && user.standing !== 'pending' && <a href={profilePath(user)}>{t('View profile')}</a>}
@@ -45,6 +46,7 @@ const Summary = ({ user }: { user: User }) => (
     <Words text={user.bio} />
     <div class="row answers">
       <ActButtons acts={remediesFor(user)} target={{ user }} />
+      {canActOn(user) && user.standing !== 'pending' && <MoreActs user={user} />}
     </div>
   </section>
 );
@@ -171,6 +173,7 @@ export function Account({ reference }: { reference: string }) {
       <Summary user={user} />
       {isOwn ? <p class="padded dim">{t('Reports and notes about you are hidden from you.')}</p> : <Open user={user} />}
       {!isOwn && <Notes user={user.id} />}
+      {!user.origin && !isOwn && isAdmin.value && <Links user={user.id} />}
       <History user={user.id} />
       {!user.origin && canActOn(user) && <Password user={user.id} />}
       {!user.origin && isAdmin.value && (user.role !== 'admin' || isOwn) && <Role user={user} />}

@@ -10,16 +10,20 @@ import { nameOf } from '../store/users';
 import { Button } from '../ui/button';
 import { classes } from '../ui/classes';
 import { ask } from '../ui/dialog';
-import { Select, TextArea } from '../ui/form';
-import { say } from '../ui/toast';
+import { Select, TextArea, type Values } from '../ui/form';
+import { Menu, MenuItem } from '../ui/menu';
 import { Avatar, Handle, Name } from '../ui/user';
-import { actOnReports } from './bulk';
-import { byAccount, canActOn, isComplaint, openReportsAbout, type Report, reloadAll, subjectOf } from './data';
+import { actOnReports, sayDone } from './bulk';
+import { byAccount, canActOn, isComplaint, openReportsAbout, type Report, reloadAll, restricts, subjectOf } from './data';
+import { Duration, endOf } from './duration';
 
 export type Act = Exclude<Schemas['NewBulkAction']['action'], 'assign' | 'unassign'>;
 
-/** What an action is for: reports, or else an account or its post. */
-export type Target = { reports: Report[] } | { user: User; post?: string };
+/** What an action is for: reports, or else an account, its post, its message or its profile. */
+export type Target = { reports: Report[] } | ({ user: User } & Pick<Schemas['NewAction'], 'post' | 'message' | 'profile' | 'report'>);
+
+/** What a report is about, unless that is the account. */
+const contentOf = (r: Pick<Report, 'post' | 'message' | 'channel' | 'object'>) => r.post ?? r.message ?? r.channel ?? r.object;
 
 const reportsOf = (target: Target) => ('reports' in target ? target.reports : []);
 const accountsOf = (target: Target) => ('reports' in target ? byAccount(target.reports).map(([r]) => subjectOf(r)) : [target.user]);
@@ -27,9 +31,15 @@ const accountsOf = (target: Target) => ('reports' in target ? byAccount(target.r
 export function labelOf(act: Act, target: Target) {
   const reports = reportsOf(target);
   const isRequest = 'user' in target ? target.user.standing === 'pending' : !reports.some(isComplaint);
+  const isProfile = 'user' in target && target.profile;
+  const arePosts = 'user' in target ? target.post : reports.every((r) => r.post);
+  const posts = reports.length > 1 ? t('Remove posts') : t('Remove post');
   return {
     warn: t('Warn'),
-    remove: reports.length > 1 ? t('Remove posts') : t('Remove post'),
+    remove: isProfile ? t('Clear profile') : arePosts ? posts : t('Remove'),
+    purge: isProfile ? t('Purge pictures') : t('Purge files'),
+    disable: t('Disable login'),
+    sensitive: t('Mark all media as sensitive'),
     mark_sensitive: t('Mark as sensitive'),
     silence: t('Silence'),
     suspend: t('Suspend'),
@@ -44,7 +54,13 @@ export function labelOf(act: Act, target: Target) {
 function effectOf(act: Act, target: Target) {
   const isOne = accountsOf(target).length === 1;
   const held = reportsOf(target).filter((r) => r.kind === 'held').length;
-  if (act === 'remove' || act === 'delete') return t('This cannot be undone.');
+  if (act === 'delete') return t('This cannot be undone.');
+  if (act === 'remove') return t('Only granting an appeal can undo this.');
+  if (act === 'purge')
+    return t(
+      'This removes it, destroys its files and all their copies, including evidence, and refuses them from now on. It cannot be undone.',
+    );
+  if (act === 'disable') return t('A disabled account stays visible, but cannot be used.');
   if (act === 'silence')
     return isOne ? t('Only followers will see this account’s posts.') : t('Only followers will see these accounts’ posts.');
   if (act === 'suspend') {
@@ -56,25 +72,26 @@ function effectOf(act: Act, target: Target) {
 }
 
 const needsReason = (act: Act) => !['restore', 'approve', 'dismiss', 'reopen'].includes(act);
-const isSevere = (act: Act) => ['suspend', 'remove', 'delete'].includes(act);
+const isSevere = (act: Act) => ['suspend', 'remove', 'purge', 'delete'].includes(act);
 
-/** Only members get warnings. */
-export const possibleFor = (user: User, acts: Act[]) => acts.filter((act) => act !== 'warn' || !user.username.includes('@'));
+/** Only members get warnings, and log in here. */
+export const possibleFor = (user: User, acts: Act[]) =>
+  acts.filter((act) => (act !== 'warn' && act !== 'disable') || !user.username.includes('@'));
 
 /** Returns the reports that an action will resolve: the chosen ones, and those that the server adds. */
 async function resolvedBy(act: Act, target: Target) {
   const chosen = reportsOf(target);
-  const posts = 'user' in target ? [target.post] : chosen.map((r) => r.post);
+  const content = ('user' in target ? [target] : chosen).map(contentOf).filter(Boolean);
+  const isSame = (r: Report) => isComplaint(r) && (content.includes(contentOf(r)) || ('user' in target && r.id === target.report));
   const rules: Partial<Record<Act, (report: Report) => boolean>> = {
-    silence: isComplaint,
-    suspend: isComplaint,
     delete: () => true,
-    remove: (r) => isComplaint(r) && r.post !== undefined && posts.includes(r.post),
+    remove: isSame,
+    purge: isSame,
     approve: (r) => r.kind === 'sign_up' && 'user' in target,
   };
-  const isAdded = rules[act];
+  const isAdded = restricts(act) ? isComplaint : rules[act];
   if (!isAdded) return chosen;
-  const open = await Promise.all(accountsOf(target).map((user) => openReportsAbout(user.id)));
+  const open = await Promise.all(accountsOf(target).map((user) => openReportsAbout(user.id, chosen)));
   return open.flat().filter((r) => isAdded(r) || chosen.some(({ id }) => id === r.id));
 }
 
@@ -103,13 +120,14 @@ function outcomeOf(act: Act, count: number) {
 export async function askToAct(action: Act, target: Target) {
   const resolved = await resolvedBy(action, target);
   const key = newKey();
-  const about = 'user' in target ? [target.user.id, target.post] : target.reports.map((r) => r.id).slice(0, 3);
+  const about = 'user' in target ? [target.user.id, contentOf(target)] : target.reports.map((r) => r.id).slice(0, 3);
   const effect = effectOf(action, target);
-  async function act({ reason }: { reason?: string }) {
-    if ('reports' in target) return actOnReports(target.reports, { action, reason }, key);
-    await api.post('/v1/moderation/actions', { body: { action, reason, user: target.user.id, post: target.post } }, { key });
+  async function act({ reason, days }: Values) {
+    const order = { action, reason, ends_at: endOf(days) };
+    if ('reports' in target) return actOnReports(target.reports, order, key);
+    const deed = await api.post('/v1/moderation/actions', { body: { ...order, ...target, user: target.user.id } }, { key });
     await reloadAll();
-    say(t('Done'));
+    sayDone([deed]);
   }
   ask(
     { title: labelOf(action, target), about, isDangerous: isSevere(action) },
@@ -125,6 +143,7 @@ export async function askToAct(action: Act, target: Target) {
         required={needsReason(action)}
         help={t('If the user is notified, they see the reason but not your name.')}
       />
+      {restricts(action) && <Duration />}
     </>,
   );
 }
@@ -181,7 +200,28 @@ export function remediesFor(user: User): Act[] {
     suspended: ['restore', 'delete'],
   } satisfies Record<string, Act[]>;
   const isAllowed = (act: Act) => act !== 'delete' || user.standing === 'pending' || managesAccounts.value;
-  return canActOn(user) ? possibleFor(user, byStanding[user.standing ?? 'good']).filter(isAllowed) : [];
+  const acts: Act[] = byStanding[user.standing ?? 'good'];
+  if (!user.standing && (user.disabled || user.sensitive)) acts.unshift('restore');
+  return canActOn(user) ? possibleFor(user, acts).filter(isAllowed) : [];
+}
+
+/** The rarer actions on an account, which may be the subject of a report about its profile. */
+export function MoreActs({ user, report }: { user: User; report?: Report }) {
+  const restrictions = possibleFor(user, ['disable', 'sensitive']).filter((act) => !(act === 'disable' ? user.disabled : user.sensitive));
+  const hasPictures = report ? report.media : user.avatar || user.header;
+  const profile = { user, profile: true, report: report?.id };
+  const item = (act: Act, target: Target) => (
+    <MenuItem key={act} data-action={act} onClick={() => askToAct(act, target)}>
+      {labelOf(act, target)}
+    </MenuItem>
+  );
+  return (
+    <Menu class="tool" label={t('Actions for {name}', { name: `@${user.username}` })}>
+      {restrictions.map((act) => item(act, { user }))}
+      {item('remove', profile)}
+      {hasPictures && item('purge', profile)}
+    </Menu>
+  );
 }
 
 /** The actions that decide an open report. */
@@ -192,6 +232,9 @@ export function answersTo(report: Report): Act[] {
     sign_up: ['approve', 'delete'],
     appeal: ['restore', 'warn', 'dismiss'],
   } satisfies Record<Report['kind'], Act[]>;
-  const onPost: Act[] = isComplaint(report) && report.post ? ['remove', 'mark_sensitive'] : [];
-  return possibleFor(subjectOf(report), [...onPost, ...byKind[report.kind]]);
+  const onContent: Act[] = [];
+  if (isComplaint(report) && contentOf(report)) onContent.push('remove');
+  if (isComplaint(report) && report.post) onContent.push('mark_sensitive');
+  if (report.media && (contentOf(report) || report.kind === 'held')) onContent.push('purge');
+  return possibleFor(subjectOf(report), [...onContent, ...byKind[report.kind]]);
 }

@@ -2,6 +2,7 @@
 
 import { useEffect } from 'preact/hooks';
 import { api } from '../core/api';
+import { hasStatus } from '../core/http';
 import { t } from '../core/i18n';
 import { type Loaded, type Page, usePages } from '../core/load';
 import { viewer } from '../core/session';
@@ -57,12 +58,16 @@ export async function withPeople<P extends Page<Report>>(reading: Promise<P>) {
 
 const maxPagesCounted = 20;
 
-/** Returns an account's open reports, which the queue may not have loaded yet. */
-export async function openReportsAbout(user: string) {
+/** Returns an account's open reports, which the queue may not have loaded yet. Of a deleted account, it returns those in known. */
+export async function openReportsAbout(user: string, known: Report[]) {
+  function unlessDeleted(error: unknown): Page<Report> {
+    if (!hasStatus(error, 404)) throw error;
+    return { items: known.filter((r) => r.user === user) };
+  }
   const all: Report[] = [];
   let cursor: string | undefined;
   for (let pages = 0; pages < maxPagesCounted && (pages === 0 || cursor); pages++) {
-    const page = await api.get('/v1/moderation/users/{user}/reports', { user, cursor, limit: maxAtOnce });
+    const page = await api.get('/v1/moderation/users/{user}/reports', { user, cursor, limit: maxAtOnce }).catch(unlessDeleted);
     all.push(...page.items);
     cursor = page.next;
   }
@@ -70,7 +75,7 @@ export async function openReportsAbout(user: string) {
 }
 
 /** Returns the account that a report is about. Members cannot look up a hidden one, which therefore has only its username. */
-export function subjectOf(report: Report): User {
+export function subjectOf(report: Pick<Report, 'user' | 'username'>): User {
   const known = userOf(report.user);
   return known.username ? known : { ...known, username: report.username, display_name: '' };
 }
@@ -87,6 +92,9 @@ export function byAccount(reports: Report[]) {
 }
 
 export const isComplaint = (report: Report) => report.kind === 'report';
+
+/** Such an action lasts until it ends or is lifted, and resolves all complaints about its account. */
+export const restricts = (action: string) => ['silence', 'suspend', 'disable', 'sensitive'].includes(action);
 
 const rankOf = (user: User | undefined) => ['member', 'moderator', 'admin'].indexOf(user?.role ?? 'member');
 

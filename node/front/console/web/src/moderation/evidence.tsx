@@ -11,6 +11,9 @@ interface File {
   url: string;
 }
 
+/** The type of a file from a bucket, which is only ever saved. */
+const opaque = 'application/octet-stream';
+
 /** Holds a file, and frees it when it is replaced or no longer shown. */
 function useFile() {
   const [file, setFile] = useState<File>();
@@ -26,8 +29,10 @@ function useFile() {
 /** Returns a file's preview. A small image is its own preview; video and audio may have none. */
 async function loadPreview(path: string, signal: AbortSignal) {
   const response = await send('GET', path.replace('/original', '/preview'), { signal }).catch(() => send('GET', path, { signal }));
-  if (response.headers.get('Content-Type')?.startsWith('image/')) return response.blob();
+  const type = response.headers.get('Content-Type') ?? '';
+  if (type.startsWith('image/')) return response.blob();
   await response.body?.cancel();
+  if (type === opaque) throw new Error('not media');
   return undefined;
 }
 
@@ -48,6 +53,12 @@ function Attachment({ path }: { path: string }) {
     const { type, url } = original ?? holdOriginal(await (await send('GET', path)).blob());
     if (type.startsWith('image/')) openLightbox([{ url, description: '' }]);
   }
+  if (original?.type === opaque)
+    return (
+      <a href={original.url} download>
+        {t('Download')}
+      </a>
+    );
   if (original && !original.type.startsWith('image/')) {
     const Player = original.type.startsWith('audio/') ? 'audio' : 'video';
     return <Player class="evidence" src={original.url} controls />;

@@ -8,7 +8,7 @@ import { isAdmin } from '../core/session';
 import type { Schemas } from '../core/types';
 import { Button } from '../ui/button';
 import { copy } from '../ui/clipboard';
-import { Editor, Select, type Values } from '../ui/form';
+import { Check, Editor, Select, type Values } from '../ui/form';
 import { Await, PagedList } from '../ui/page';
 import { useList } from './data';
 import { AddForm, Change, chosen, Facts, NumberInput, Row, Section } from './parts';
@@ -30,6 +30,10 @@ function Rules({ settings, save }: { settings: Settings; save: SaveSettings }) {
       sign_up: chosen(modes, values.sign_up),
       members_only: values.members_only === 'true',
       restrict_moderators: values.restrict_moderators === 'true',
+      require_email: Boolean(values.require_email),
+      proof_of_work: Boolean(values.proof_of_work),
+      approval_when_unattended: Boolean(values.approval_when_unattended),
+      ip_days: Number(values.ip_days),
       newcomer_days: Number(values.newcomer_days),
       newcomer_posts: Number(values.newcomer_posts),
     });
@@ -55,6 +59,31 @@ function Rules({ settings, save }: { settings: Settings; save: SaveSettings }) {
       <p class="dim consequence" role="status">
         {note}
       </p>
+      <Check
+        name="require_email"
+        label={t('Require a confirmed email address')}
+        help={t('The operator must have set up email.')}
+        defaultChecked={settings.require_email}
+      />
+      <Check
+        name="proof_of_work"
+        label={t('Require a proof of work')}
+        help={t('It slows down bots. People must then sign up here, not in apps.')}
+        defaultChecked={settings.proof_of_work}
+      />
+      <Check
+        name="approval_when_unattended"
+        label={t('Require approval after a week without moderators')}
+        defaultChecked={settings.approval_when_unattended}
+      />
+      <NumberInput
+        label={t('Days to keep IP addresses')}
+        name="ip_days"
+        value={settings.ip_days}
+        min={0}
+        max={365}
+        help={t('With 0, none are stored. Only admins see them.')}
+      />
       <NumberInput
         label={t('Days an account counts as new')}
         name="newcomer_days"

@@ -3,7 +3,8 @@
 import { api } from '../core/api';
 import { t } from '../core/i18n';
 import { PagedList } from '../ui/page';
-import { type Deed, useList, withPeople } from './data';
+import { ActButtons } from './actions';
+import { type Deed, subjectOf, useList, withPeople } from './data';
 import { Section } from './parts';
 import { ResolvedReport } from './report';
 import { DeedText } from './wording';
@@ -11,6 +12,12 @@ import { DeedText } from './wording';
 export const DeedItem = ({ deed }: { deed: Deed }) => (
   <li class="item">
     <DeedText deed={deed} />
+    {deed.action === 'remove' && deed.post && (
+      <ActButtons
+        acts={['purge']}
+        target={{ user: subjectOf({ user: deed.user ?? '', username: deed.username ?? '' }), post: deed.post }}
+      />
+    )}
   </li>
 );
 

@@ -40,7 +40,7 @@ const Member = ({ user }: { user: User }) => (
 
 export function Members() {
   const { q, state, role, origin } = sought.value;
-  const states = { active: t('Active'), ...standingNames() };
+  const states = { active: t('Active'), ...standingNames(), disabled: t('Login disabled'), sensitive: t('All media are sensitive') };
   const origins = { local: t('This community'), remote: t('Other servers') };
   const query = { q, state: chosen(states, state), role: chosen(roleNames(), role), origin: chosen(origins, origin) };
   const pages = useList(`users ${JSON.stringify(query)}`, (cursor) => api.get('/v1/moderation/users', { ...query, cursor }));

@@ -22,6 +22,7 @@ import { ReviewedPost } from './posts';
 import { Queue } from './queue';
 import { Relays } from './relays';
 import { Servers } from './servers';
+import { SignUpRules } from './sign-ups';
 import { Trends } from './trends';
 import './moderation.css';
 
@@ -60,6 +61,7 @@ const groups = (): { title?: string; sections: Section[] }[] => [
     sections: [
       { name: 'community', label: t('Community'), icon: 'home', View: CommunityDetails, isForAdmins: true },
       { name: 'joining', label: t('Registrations'), icon: 'follow', View: Joining },
+      { name: 'sign-ups', label: t('Sign-up rules'), icon: 'block', View: SignUpRules, isForAdmins: true },
     ],
   },
   {

@@ -39,10 +39,13 @@ export const Pill = ({ text, tone }: { text: string | false | undefined; tone?: 
     </>
   ) : null;
 
-export const StatePills = ({ user: { role, standing } }: { user: User }) => (
+export const StatePills = ({ user: { role, standing, disabled, sensitive, unconfirmed } }: { user: User }) => (
   <>
     <Pill text={role && role !== 'member' && roleNames()[role]} />
     <Pill text={standing && standingNames()[standing]} tone={standing === 'pending' ? 'degraded' : 'failing'} />
+    <Pill text={unconfirmed && t('Email not confirmed')} tone="degraded" />
+    <Pill text={disabled && t('Login disabled')} tone="failing" />
+    <Pill text={sensitive && t('All media are sensitive')} tone="degraded" />
   </>
 );
 

@@ -65,6 +65,7 @@ export function ReviewedPost({ id }: { id: string }) {
           if (!found) return <Empty icon="trash">{t('This post is no longer available.')}</Empty>;
           const { post, author } = found;
           const acts = possibleFor(author, ['remove', post.sensitive ? 'restore' : 'mark_sensitive', 'warn']);
+          if (post.media?.length) acts.push('purge');
           return (
             <section class="card">
               <div class="row case-head">

@@ -43,6 +43,10 @@ export function ReportDetails({ report }: { report: Report }) {
         {kind !== 'report' && <Pill text={labels.title} tone={state === 'open' ? 'degraded' : undefined} />}
         <Facts>
           {reporter && fill(t('Reported by {name}'), { name: <Reporter id={reporter} server={report.server} /> })}
+          {report.message && t('A message in a channel')}
+          {report.channel && t('The title of a channel')}
+          {report.object && t('A public file')}
+          {report.profile && (report.text || report.media) && t('Profile')}
           {report.forwarded && t('Forwarded to its server')}
           <Ago at={report.created_at} />
           {post && <a href={reviewPath(post)}>{t('View post')}</a>}

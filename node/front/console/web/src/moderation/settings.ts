@@ -15,6 +15,10 @@ const defaults = {
   signed_fetches: false,
   remote_days: 30,
   restrict_moderators: false,
+  require_email: false,
+  proof_of_work: false,
+  ip_days: 0,
+  approval_when_unattended: false,
 } as const;
 
 /** Returns the current settings, and a function that saves. It sends only changes, so that an outdated page does not undo another admin's. */

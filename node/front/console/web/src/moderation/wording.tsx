@@ -21,13 +21,17 @@ function accountSentences(deed: Deed): Record<string, string | undefined> {
   const rejection = deed.report_kind && rejections()[deed.report_kind];
   return {
     warn: t('{moderator} warned {user}'),
-    remove: rejection ?? t('{moderator} removed a post by {user}'),
+    remove: rejection ?? (deed.post ? t('{moderator} removed a post by {user}') : t('{moderator} removed content by {user}')),
+    purge: t('{moderator} purged files of {user}'),
+    disable: t('{moderator} disabled {user}'),
+    sensitive: t('{moderator} marked all media of {user} as sensitive'),
+    export: t('{moderator} exported the account {user}'),
     mark_sensitive: t('{moderator} marked a post by {user} as sensitive'),
     silence: t('{moderator} silenced {user}'),
     suspend: t('{moderator} suspended {user}'),
     restore: deed.post
       ? t('{moderator} unmarked a post by {user} as sensitive')
-      : deed.undoes
+      : deed.undoes && deed.report
         ? t('{moderator} granted an appeal by {user}')
         : t('{moderator} restored {user}'),
     delete: rejection ?? t('{moderator} deleted the account {user}'),
@@ -61,6 +65,8 @@ const communitySentences = (): Record<string, string> => ({
   announce: t('{moderator} made an announcement'),
   change_announcement: t('{moderator} edited an announcement'),
   remove_announcement: t('{moderator} removed an announcement'),
+  add_sign_up_rule: t('{moderator} set a sign-up rule: {value}'),
+  remove_sign_up_rule: t('{moderator} removed a sign-up rule: {value}'),
   add_relay: t('{moderator} subscribed to the relay {value}'),
   remove_relay: t('{moderator} left the relay {value}'),
 });
@@ -97,7 +103,7 @@ export function DeedText({ deed, hasPostLink = true }: { deed: Deed; hasPostLink
         </span>
       </div>
       <Words text={deed.details} />
-      {hasPostLink && post && action !== 'remove' && <a href={reviewPath(post)}>{t('View post')}</a>}
+      {hasPostLink && post && action !== 'remove' && action !== 'purge' && <a href={reviewPath(post)}>{t('View post')}</a>}
     </div>
   );
 }
@@ -115,6 +121,9 @@ const decisions = (): Record<string, string> => ({
   mark_sensitive: t('Post marked as sensitive'),
   silence: t('Account silenced'),
   suspend: t('Account suspended'),
+  purge: t('Files destroyed'),
+  disable: t('Login disabled'),
+  sensitive: t('All media are sensitive'),
 });
 
 const known = (names: Record<string, string>, key: string) => (Object.hasOwn(names, key) ? names[key] : undefined);

@@ -5,7 +5,7 @@ import { api } from '../core/api';
 import { serverNow } from '../core/clock';
 import { duration, number, t } from '../core/i18n';
 import { refresh } from '../core/live';
-import type { Post, User } from '../core/types';
+import type { Post, Schemas, User } from '../core/types';
 import { gist } from '../posts/summary';
 import { loadCommunity } from '../store/community';
 import { changeRelation, relationTo, setBlocking, setMuting } from '../store/relations';
@@ -16,14 +16,14 @@ import { Avatar, Handle, Name } from '../ui/user';
 import { atName } from './address';
 import './people.css';
 
-const Subject = ({ user, post }: { user: User; post?: Post }) => (
+const Subject = ({ user, text }: { user: User; text?: string }) => (
   <div class="row beside account safety-subject">
     <Avatar user={user} />
     <div class="grow">
       <div class="person">
         <Name user={user} /> <Handle user={user} />
       </div>
-      {post && <p class="dim text short">{gist(post)}</p>}
+      {text && <p class="dim text short">{text}</p>}
     </div>
   </div>
 );
@@ -123,10 +123,13 @@ function Reason({ rules }: { rules: string[] }) {
 }
 
 /** Reports an account or, if it is given, one of its posts. */
-export async function askToReport(user: User, post?: Post) {
+export const askToReport = (user: User, post?: Post) =>
+  askToReportContent(user, post ? { post: post.id } : { user: user.id }, post && gist(post));
+
+/** Reports anything of an account. text is what it says. */
+export async function askToReportContent(user: User, about: Omit<Schemas['NewReport'], 'reason'>, text?: string) {
   const { rules } = await loadCommunity();
   const name = atName(user.username);
-  const about = post ? { post: post.id } : { user: user.id };
   async function report({ reason = '', comment, forward, ...checked }: Values) {
     const cited = Object.values(checked).map(Number);
     if (reason === 'violation' && cited.length === 0) throw new Error(t('Choose at least one rule.'));
@@ -134,10 +137,10 @@ export async function askToReport(user: User, post?: Post) {
     say(t('Report sent to the moderators'));
   }
   ask(
-    { title: post ? t('Report a post by {name}', { name }) : t('Report {name}', { name }), verb: t('Submit report'), about },
+    { title: about.post ? t('Report a post by {name}', { name }) : t('Report {name}', { name }), verb: t('Submit report'), about },
     report,
     <>
-      <Subject user={user} post={post} />
+      <Subject user={user} text={text} />
       <p class="safety-effect">{t('Only moderators see your report. The account is not told who reported it.')}</p>
       <Reason rules={rules} />
       <TextArea label={t('Additional comments')} name="comment" maxLength={2000} />

@@ -50,7 +50,7 @@ function Acts({ held, post, onReply }: { held: HeldPost; post: Post; onReply: (p
   const { counts, viewer } = post;
   return (
     <div class="acts">
-      <Act name="reply" label={tc('verb', 'Reply')} count={counts?.replies} act={() => onReply(post)} />
+      <Act name="reply" label={tc('verb', 'Reply')} count={counts?.replies} disabled={viewer?.reply_denied} act={() => onReply(post)} />
       <Act
         name="repost"
         label={tc('verb', 'Repost')}
@@ -83,6 +83,8 @@ const Marks = ({ post }: { post: Post }) => (
     )}
     {post.viewer?.muted && <Mark icon="mute" label={t('Muted')} />}
     {post.local_only && isFederating.value && <Mark icon="home" label={t('Local only')} />}
+    {post.reply_policy && post.visibility !== 'direct' && <Mark icon="reply" label={t('Limited replies')} />}
+    {post.viewer?.hidden && <Mark icon="hide" label={t('Hidden by you')} />}
     {post.pinned && <Mark icon="pin" label={t('Pinned')} />}
     {post.visibility !== 'public' && <Mark icon={post.visibility} label={audienceNames()[post.visibility]} />}
   </>

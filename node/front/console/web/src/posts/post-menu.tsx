@@ -1,3 +1,5 @@
+import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
 import { editPost, quotePost, redraftPost } from '../compose/open';
 import { t } from '../core/i18n';
 import { isStaff, viewerID } from '../core/session';
@@ -10,6 +12,9 @@ import { MenuItem, MenuLink } from '../ui/menu';
 import { asMember, deletePost, pathOf, revokeQuote, toggleBookmark, togglePin, toggleThreadMute } from './actions';
 import { isShareable } from './summary';
 
+/** Who has begun the thread in which a post is shown. */
+export const ThreadAuthor = createContext<string | undefined>(undefined);
+
 const Own = ({ post }: { post: Post }) => (
   <>
     {post.visibility !== 'direct' && (
@@ -20,6 +25,11 @@ const Own = ({ post }: { post: Post }) => (
     <MenuItem icon="write" data-act="edit" onClick={() => editPost(post)}>
       {t('Edit')}
     </MenuItem>
+    {post.visibility !== 'direct' && (
+      <MenuItem icon="reply" data-act="replies" onClick={async () => (await import('./replies')).askWhoMayReply(post)}>
+        {t('Who may reply')}
+      </MenuItem>
+    )}
     <MenuItem icon="repost" data-act="redraft" onClick={() => redraftPost(post)}>
       {t('Delete and redraft')}
     </MenuItem>
@@ -33,9 +43,16 @@ function Others({ held, post }: { held: HeldPost; post: Post }) {
   const author = userOf(post.author);
   const { muting, blocking } = relationTo(author.id) ?? {};
   const name = `\u2066@${author.username}\u2069`; // left to right, also in Arabic
+  const first = useContext(ThreadAuthor);
+  const canHide = post.visibility !== 'direct' && post.author !== first && [first, post.reply_to_author].includes(viewerID.value);
   const safety = () => import('../people/safety');
   return (
     <>
+      {canHide && (
+        <MenuItem icon="hide" data-act="hide-reply" onClick={async () => (await import('./replies')).toggleHidden(post)}>
+          {post.viewer?.hidden ? t('Unhide reply') : t('Hide reply')}
+        </MenuItem>
+      )}
       {post.quote && held.quoted?.post.value?.author === viewerID.value && (
         <MenuItem icon="quote" data-act="revoke" onClick={() => revokeQuote(post)}>
           {t('Remove my post from this quote')}

@@ -27,3 +27,7 @@ export function filterLabel(matches: Schemas['FilterMatch'][], action: 'warn' | 
 export const gist = (post: Post, matches = post.filtered ?? []) =>
   filterLabel(matches, 'warn') ??
   (post.content_warning ? `⚠ ${post.content_warning}` : post.text || (post.media?.map(mediaKind).join(', ') ?? ''));
+
+export const replyPolicies = ['anyone', 'followers', 'mentioned'] as const;
+
+export const replyPolicyNames = () => ({ anyone: t('Anyone'), followers: t('Your followers'), mentioned: t('People you mention') });

@@ -20,6 +20,7 @@ import { DateTime } from '../ui/time';
 import { Avatar, FollowButton, UserItem } from '../ui/user';
 import { asMember, pathOf } from './actions';
 import { PostCard } from './card';
+import { ThreadAuthor } from './post-menu';
 
 const deepest = 3; // levels of replies that are indented
 
@@ -110,13 +111,15 @@ export function Thread({ id }: { id: string }) {
         <div ref={ref} class="feed">
           {focus && post ? <PostCard entry={focus} isFocus isInThread /> : <Empty>{t('This post is no longer available.')}</Empty>}
         </div>
-        {post && (
+        {post && !post.viewer?.reply_denied && (
           <Button id="answer" class="answer" onClick={() => asMember(() => replyTo(post))}>
             {viewer.value && <Avatar user={viewer.value} />}
             {viewer.value ? t('Write a reply') : t('Log in to reply')}
           </Button>
         )}
-        {focus && <Replies focus={focus.held.id} replies={replies} />}
+        <ThreadAuthor.Provider value={items[0]?.held.post.value?.author}>
+          {focus && <Replies focus={focus.held.id} replies={replies} />}
+        </ThreadAuthor.Provider>
         {thread.data?.next && <LoadMore key={thread.data.next} load={thread.more} />}
       </div>
     </Page>

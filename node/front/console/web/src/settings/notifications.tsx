@@ -36,8 +36,8 @@ const groups = (): { title: string; kinds: [Kind, string][] }[] => [
     title: t('Moderation'),
     kinds: [
       ['warning', t('Warnings from moderators, in apps')],
-      ['sign_up', t('Sign-ups, in apps')],
-      ['report', t('Reports, in apps')],
+      ['sign_up', t('Sign-ups, in apps and by email')],
+      ['report', t('Reports, in apps and by email')],
     ],
   },
 ];

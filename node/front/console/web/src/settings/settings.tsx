@@ -10,6 +10,7 @@ import { Page } from '../ui/page';
 import { Sections } from '../ui/sections';
 import { Notices } from '../welcome/notices';
 import { Appearance } from './appearance';
+import { AutoDelete } from './auto-delete';
 import { Blocks } from './blocks';
 import { Developers } from './developers';
 import { Filters } from './filters';
@@ -56,6 +57,7 @@ const groups = (): { title?: string; sections: Section[] }[] => [
       { name: 'import', label: t('Import and export'), icon: 'download', view: Transfer },
       { name: 'move', label: t('Move account'), icon: 'leave', view: Moving, isHidden: !isFederating.value },
       { name: 'developers', label: t('Developers'), icon: 'key', view: Developers },
+      { name: 'auto-delete', label: t('Automatic deletion'), icon: 'clock', view: AutoDelete },
       { name: 'delete', label: t('Delete account'), icon: 'trash', view: Removal },
     ],
   },

@@ -6,7 +6,7 @@ import { t } from '../core/i18n';
 import { logIn, signUp } from '../core/login';
 import { navigate } from '../core/router';
 import type { Schemas } from '../core/types';
-import { community } from '../store/community';
+import { community, loadCommunity } from '../store/community';
 import { Button } from '../ui/button';
 import { Form, Input, Submit, TextArea, type Values } from '../ui/form';
 import { say } from '../ui/toast';
@@ -19,26 +19,38 @@ const passwordField = { name: 'password', type: 'password', maxLength: 256, requ
 
 const credentials = ({ username = '', password = '' }: Values) => ({ username: username.trim().replace(/^@/, ''), password });
 
+interface Applicant {
+  email?: string;
+  needsApproval: boolean;
+}
+
 /** Takes the place of the form, and the focus, which was in that. */
-function AwaitingApproval({ email }: { email?: string }) {
+function Awaiting({ email = '', needsApproval }: Applicant) {
   const ref = useRef<HTMLElement>(null);
   useLayoutEffect(() => ref.current?.focus(), []);
   return (
     <section ref={ref} class="card" role="status" tabIndex={-1}>
       <h2>{t('Thanks for signing up')}</h2>
-      <p>{t('You can log in once a moderator has approved your account.')}</p>
-      <p>
-        {email
-          ? t('You will be told by email. Open the link in the email to {email} to confirm your address.', { email })
-          : t('You gave no email address, so try logging in later.')}
-      </p>
+      {needsApproval ? (
+        <>
+          {' '}
+          <p>{t('You can log in once a moderator has approved your account.')}</p>
+          <p>
+            {email
+              ? t('You will be told by email. Open the link in the email to {email} to confirm your address.', { email })
+              : t('You gave no email address, so try logging in later.')}
+          </p>
+        </>
+      ) : (
+        <p>{t('Open the link in the email to {email} to confirm your address.', { email })}</p>
+      )}
     </section>
   );
 }
 
 /** next is the path that the new member is led to. */
 export function SignUpForm({ invite, next }: { invite: string; next: string }) {
-  const [applicant, setApplicant] = useState<{ email?: string }>();
+  const [applicant, setApplicant] = useState<Applicant>();
   const { rules, settings } = community.value;
   const needsInvite = invite !== '' || settings.sign_up === 'invite';
   const needsApproval = !needsInvite && settings.sign_up === 'approval';
@@ -47,13 +59,14 @@ export function SignUpForm({ invite, next }: { invite: string; next: string }) {
   async function submit(values: Values) {
     const { display_name, email, invite, reason } = values;
     const who = credentials(values);
-    const isAdmitted = await signUp({ ...who, display_name, email, invite, reason }).catch(reworded(ofSignUp(who.username)));
-    if (!isAdmitted) return setApplicant({ email });
+    const proof = (await loadCommunity()).settings.proof_of_work ? await (await import('./proof')).prove(who.username) : undefined;
+    const user = await signUp({ ...who, display_name, email, invite, reason, proof }).catch(reworded(ofSignUp(who.username)));
+    if (user.standing) return setApplicant({ email, needsApproval: needsApproval || !user.unconfirmed });
     navigate(next, { replace: true });
     if (email) say(t('Open the link in the email to {email} to confirm your address.', { email }));
   }
 
-  if (applicant) return <AwaitingApproval {...applicant} />;
+  if (applicant) return <Awaiting {...applicant} />;
   if (settings.sign_up === 'closed') {
     return (
       <section class="card">
@@ -81,10 +94,13 @@ export function SignUpForm({ invite, next }: { invite: string; next: string }) {
         label={t('Email address')}
         autocomplete="email"
         maxLength={254}
+        required={settings.require_email}
         help={
-          needsApproval
-            ? t('Optional and private. You need it to be told of your approval, and to reset your password.')
-            : t('Optional and private. You need it to reset your password.')
+          settings.require_email
+            ? t('Private. You must confirm it before you can log in.')
+            : needsApproval
+              ? t('Optional and private. You need it to be told of your approval, and to reset your password.')
+              : t('Optional and private. You need it to reset your password.')
         }
       />
       <Input
@@ -150,7 +166,11 @@ export function LoginForm() {
       <Submit>{t('Log in')}</Submit>
       <p class="forgot">
         {suspended ? (
-          <Button onClick={() => askToAppeal(suspended)}>{t('Appeal this decision')}</Button>
+          <span class="row">
+            <Button onClick={() => askToAppeal(suspended)}>{t('Appeal this decision')}</Button>
+            <Button onClick={async () => (await import('./suspended')).askToExport(suspended)}>{t('Export')}</Button>
+            <Button onClick={async () => (await import('./suspended')).askToDelete(suspended)}>{t('Delete account')}</Button>
+          </span>
         ) : (
           <a class="dim" href="/reset">
             {t('Forgot your password?')}

@@ -2,7 +2,7 @@
 
 import { api } from '../core/api';
 import { ignore } from '../core/http';
-import { fill, t, tc } from '../core/i18n';
+import { dateTime, fill, t, tc } from '../core/i18n';
 import { type Loaded, useLoad } from '../core/load';
 import type { Schemas } from '../core/types';
 import { pathOf } from '../posts/actions';
@@ -25,6 +25,9 @@ const appealable = (): Partial<Record<string, string>> => ({
   mark_sensitive: t('A moderator marked your post as sensitive'),
   silence: t('Your account was silenced: only your followers see your posts'),
   suspend: t('Your account was suspended'),
+  purge: t('A moderator removed your post'),
+  disable: t('Your account was disabled'),
+  sensitive: t('All your media are now shown as sensitive'),
   reset: t('A moderator created a password reset link for your account'),
 });
 
@@ -34,6 +37,7 @@ function titleOf({ kind, action = '', post, excerpt }: Notice) {
     return post ? t('Your post is no longer marked as sensitive') : t('A moderation action against you was reversed');
   if (action === 'approve') return post ? t('Your post was approved') : t('Your account was approved');
   if (action === 'dismiss') return excerpt ? t('Your post was not approved') : t('Your appeal was rejected');
+  if ((action === 'remove' || action === 'purge') && !post) return t('A moderator removed something of yours');
   return appealable()[action] ?? t('Notice from the moderators');
 }
 
@@ -81,6 +85,7 @@ function NoticeCard({ notice, onDismissed }: { notice: Notice; onDismissed: () =
       </h2>
       {excerpt ? <Excerpt text={excerpt} /> : post && <Subject id={post} />}
       {explanation && <p class="text">{explanation}</p>}
+      {notice.ends_at && <p>{t('This ends on {date}.', { date: dateTime(notice.ends_at) })}</p>}
       <div class="row">
         <Button onClick={() => api.delete('/v1/users/{user}/notices/{id}', { user: 'me', id }).then(onDismissed)}>{t('Dismiss')}</Button>
         {canAppeal && <Button onClick={() => askToAppeal({ action: id })}>{tc('verb', 'Appeal')}</Button>}

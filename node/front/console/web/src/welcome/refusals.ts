@@ -1,7 +1,7 @@
 // The server's errors are English. These are the common ones of logging in and signing up, in the reader's language.
 
 import { Problem } from '../core/http';
-import { t } from '../core/i18n';
+import { dateTime, t } from '../core/i18n';
 
 /** Returns the reason of a suspension, if that is why a login was refused. Only the message tells it from a pending approval. */
 export function suspensionOf(error: unknown) {
@@ -26,13 +26,21 @@ export const reworded = (wording?: Wording) => (error: unknown) => {
   throw detail ? new Problem(error.status, { detail, field: error.field }) : error;
 };
 
+function ofSuspension(text: string, reason: string) {
+  const [, state, end] = /account is (\w+)(?: until (\S+))?: /.exec(text) ?? [];
+  const suspended = reason ? t('This account is suspended: “{reason}”', { reason }) : t('This account is suspended.');
+  const said = state === 'disabled' ? t('This account is disabled: “{reason}”', { reason }) : suspended;
+  return end ? `${said} ${t('This ends on {date}.', { date: dateTime(end) })}` : said;
+}
+
 export function ofLogin(problem: Problem) {
   const { status, field, text } = problem;
   if (status === 401 && !field) return t('The username or the password is wrong.');
   if (status === 401 && text.startsWith('is wrong')) return t('This code is wrong or already used. Wait for the next one.');
   const suspension = suspensionOf(problem);
-  if (suspension?.reason) return t('This account is suspended: “{reason}”', suspension);
-  if (suspension) return t('This account is suspended.');
+  if (suspension) return ofSuspension(text, suspension.reason);
+  const unconfirmed = /link in the email to (\S+)/.exec(text)?.[1];
+  if (unconfirmed) return t('Open the link in the email to {email} to confirm your address.', { email: unconfirmed });
   if (status !== 403 || !text.includes('approval')) return undefined;
   const email = /will go to (\S+)/.exec(text)?.[1];
   return email
@@ -46,6 +54,9 @@ export const ofSignUp =
     if (field === 'username' && status === 409) return t('The username {name} is taken. Choose another.', { name });
     if (field === 'username' && text.includes('reserved')) return t('The username {name} is reserved. Choose another.', { name });
     if (field === 'email' && text.startsWith('must be')) return t('Enter a single email address.');
+    if (field === 'email' && text.startsWith('is required')) return t('Enter a single email address.');
+    if (field === 'email' && text.startsWith('is not accepted')) return t('This community does not accept this address.');
+    if (status === 403 && text.includes('your network')) return t('This community accepts no sign-ups from your network.');
     if (field === 'invite' && text.startsWith('is required')) return t('You need an invite code to sign up. Ask a moderator for one.');
     if (field === 'invite') return t('This invite code is invalid, used up or expired. Ask for a new one.');
     if (status === 403 && text.includes('closed')) return t('This community is not accepting new members right now.');

@@ -1,3 +1,0 @@
-import{Ar as e,Hn as t,Mn as n,Un as r,q as i,z as a}from"./index-Crd0xJLO.js";function o(){let{query:o}=r.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return n(a,{title:e(`Share`),back:`/home`,children:n(`div`,{class:`inline-composer`,children:n(i,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>t(`/home`,{replace:!0})},s)})})}export{o as Share};
