@@ -181,6 +181,9 @@ func (in inbound) answered(ctx context.Context) error {
 	if quote, rest := in.ownID(in.object.ID, PostsPath); rest == quoteRequestSuffix {
 		return in.quoteAnswered(ctx, quote)
 	}
+	if reply := in.ownPost(in.object.ID); reply != "" && in.activity.Is("Reject") {
+		return in.posts.HideReply(ctx, as(in.actor.ID), reply)
+	}
 	member, _ := in.ownID(in.object.ID, UsersPath)
 	isOurs := member != ""
 	if !isOurs && in.object.Is("Follow") && in.object.Object.Ref() == in.actor.Origin.URI {

@@ -85,6 +85,11 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 	if err != nil {
 		return p, err
 	}
+	if how.created {
+		if err := c.acceptReply(ctx, author, parent, p.ID, o); err != nil {
+			return p, err
+		}
+	}
 	if revoked && p.Quote != "" {
 		return p, c.posts.DetachQuote(ctx, p.ID, p.Quote)
 	}

@@ -1,12 +1,15 @@
 package federation_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/services/federation"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
@@ -41,7 +44,9 @@ func (w *inboundWorld) aMembersPolicyIsSentAndEnforced() {
 	}
 	w.Equal("followers", last(fan).Object.ReplyPolicy(w.adaURI+"/followers"))
 	for a, want := range map[*fediverse.Account]string{fan: "Accept", stranger: "Reject"} {
-		w.send(a, a.Activity("Create", inboundWith(w.mentioning(a, "unasked"), "inReplyTo", uri)))
+		unasked := inboundWith(w.mentioning(a, "unasked"), "inReplyTo", uri)
+		w.send(a, a.Activity("Create", unasked))
+		w.Equal(fmt.Sprint(a == fan), w.about(a, unasked["id"]) == "Accept")
 		w.send(a, inboundWith(a.Activity("ReplyRequest", uri), "instrument", inboundWith(w.mentioning(a, "may I?"), "inReplyTo", uri)))
 		w.Equal(want, last(a).Type)
 	}
@@ -56,7 +61,12 @@ func (w *inboundWorld) aRemotePolicyIsRespected() {
 		return w.ada.Post(w.ctx, client.NewPost{Text: "an answer", ReplyTo: p.ID})
 	}
 	w.Refused(403, "replies only from")(reply(friend.URI))
-	w.Succeeds(reply(friend.Followers))
+	p := mustValue(reply(friend.Followers))
+	for i, by := range []*fediverse.Account{w.known("bystander"), friend} {
+		w.send(by, by.Activity("Reject", strings.Split(w.adaURI, federation.UsersPath)[0]+federation.PostsPath+p.ID))
+		w.rest()
+		w.Equal(fmt.Sprint(1-i), len(mustValue(w.ada.Thread(w.ctx, p.ReplyTo, social.PageRequest{})).Descendants))
+	}
 }
 
 func TestRemoteEvidenceOutlivesItsAccountUntilItIsPurged(t *testing.T) {

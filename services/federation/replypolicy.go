@@ -27,6 +27,17 @@ func (c community) checkReplyPolicy(ctx context.Context, o *activitypub.Object, 
 	return err
 }
 
+// acceptReply authorizes a reply that came without a request. GoToSocial 0.20 sends none, but hides the reply until then.
+func (c community) acceptReply(ctx context.Context, author account, parent social.Post, id string, o *activitypub.Object) error {
+	if parent.Origin != nil || parent.ReplyPolicy != social.ReplyFollowers {
+		return nil
+	}
+	approval := c.approvalURI(parent.ID, replyPrefix+id)
+	accept := c.activity("Accept", parent.Author, approval+"/accept", doc{"id": o.ID, "type": o.Type}, author.Origin.URI)
+	accept["result"] = approval
+	return c.deliverTo(ctx, author, parent.Author, "reply "+id, accept)
+}
+
 // replyRequest answers a request to reply to a member's post.
 func (in inbound) replyRequest(ctx context.Context) error {
 	return in.answerRequest(ctx, replyPrefix, func(p social.Post) string { return p.ReplyTo })

@@ -207,9 +207,10 @@ func (o *Object) QuotePolicy(followers string) social.QuotePolicy {
 }
 
 // ReplyPolicy translates who may reply to a post, including those whom its author would have to approve.
+// Whom the author follows is not known, so that is left to its server.
 func (o *Object) ReplyPolicy(followers string) social.ReplyPolicy {
 	switch {
-	case len(o.MayReply) == 0 || slices.Contains(o.MayReply, Public):
+	case len(o.MayReply) == 0 || slices.Contains(o.MayReply, Public) || slices.Contains(o.MayReply, o.Author+"/following"):
 		return ""
 	case slices.Contains(o.MayReply, followers):
 		return social.ReplyFollowers
