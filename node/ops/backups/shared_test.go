@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"grapevine/node/ops/backups"
@@ -215,6 +216,7 @@ func TestTheBlocksOfABackupGoAfterItsFile(t *testing.T) {
 		c.files.set("a")
 		c.start("a", nil)
 		time.Sleep(30 * time.Minute)
+		synctest.Wait() // the worker looks at this very moment
 		os.Remove(c.dir + "/" + at("0001", "a"))
 		c.files.set("b")
 		time.Sleep(time.Hour)
