@@ -51,7 +51,7 @@ var views = strings.Fields(`/home /public /mentions /tags /tags/aloud /bookmarks
 	/settings/sessions /settings/import /settings/developers /settings/delete
 
 	/moderation /moderation/resolved /moderation/user /moderation/user/@ada /moderation/log /moderation/filters /moderation/trends
-	/moderation/announcements /moderation/emoji /moderation/community /moderation/joining /moderation/federation`)
+	/moderation/announcements /moderation/emoji /moderation/community /moderation/joining /moderation/sign-ups /moderation/federation`)
 
 // dashboard has the operators' views, and what each shows once it has loaded.
 var dashboard = map[string]string{

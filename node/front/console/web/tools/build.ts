@@ -14,7 +14,7 @@ const outDir = process.argv[2] ?? `${root}../bundle`;
 const hashed = 'hashed/[name]-[hash].js';
 function chunkFileNames({ facadeModuleId: file }: { facadeModuleId?: string | null }) {
   if (file?.endsWith('.po')) return `hashed/locale-${basename(dirname(file))}-[hash].js`;
-  if (file?.endsWith('.po?moderation')) return `hashed/locale-${basename(dirname(file))}-moderation-[hash].js`;
+  if (file?.endsWith('.po?deferred')) return `hashed/locale-${basename(dirname(file))}-deferred-[hash].js`;
   const language = file && emojiLanguageOf(file);
   return language ? `hashed/emoji-data-${language}-[hash].js` : hashed;
 }

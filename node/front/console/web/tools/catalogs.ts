@@ -8,11 +8,13 @@ import { messageKey } from '../src/core/message-key';
 
 export const localesDir = fileURLToPath(new URL('../../../../locales/', import.meta.url));
 
-const isForModerators = (sources: string) => sources.split(/\s+/).every((file) => file.startsWith('src/moderation/'));
+/** The welcome uses the settings' import too. */
+const isDeferred = (sources: string) =>
+  sources.split(/\s+/).every((file) => /^src\/(moderation\/|settings\/(?!import|own|parts))/.test(file));
 
 /**
  * Lets the app import a PO file as a map from the keys of messages to their translations. Fuzzy and incomplete
- * entries are left out. With ?moderation it gets the messages that only moderators see, and otherwise the rest.
+ * entries are left out. With ?deferred it gets the messages of only Moderation and Settings, and otherwise the rest.
  */
 export const catalogs: Plugin = {
   name: 'catalogs',
@@ -22,7 +24,7 @@ export const catalogs: Plugin = {
     const entries = Object.values(po.parse(readFileSync(file)).translations)
       .flatMap((context) => Object.values(context))
       .filter((e) => e.msgid && e.msgstr.every(Boolean) && !e.comments?.flag?.includes('fuzzy'))
-      .filter((e) => isForModerators(e.comments?.reference ?? '') === (part === 'moderation'))
+      .filter((e) => isDeferred(e.comments?.reference ?? '') === (part === 'deferred'))
       .map((e) => [messageKey(e.msgid, e.msgctxt), e.msgid_plural ? e.msgstr : e.msgstr[0]]);
     if (new Set(entries.map(([key]) => key)).size < entries.length)
       throw new Error(`two messages in ${file} have the same key; reword the new one`);

@@ -10,9 +10,7 @@ type Values = Record<string, string | number>;
 const byLanguage = (files: Record<string, () => Promise<Catalog>>) =>
   new Map(Object.entries(files).map(([path, load]) => [path.split('/').at(-2) ?? '', load]));
 const loaders = byLanguage(import.meta.glob<Catalog>('../../../../../locales/*/app.po', { import: 'default' }));
-const moderationLoaders = byLanguage(
-  import.meta.glob<Catalog>('../../../../../locales/*/app.po', { import: 'default', query: '?moderation' }),
-);
+const deferredLoaders = byLanguage(import.meta.glob<Catalog>('../../../../../locales/*/app.po', { import: 'default', query: '?deferred' }));
 
 /** The languages of the app. */
 export const languages = ['en', ...loaders.keys()];
@@ -39,11 +37,11 @@ export async function loadCatalog() {
   document.documentElement.dir = isRightToLeft() ? 'rtl' : 'ltr';
 }
 
-/** Adds the messages that only moderators see, which are a third of all. They are in English if that fails. */
-export async function loadModerationCatalog() {
+/** Adds the messages of Moderation and Settings, which are half of all. They are in English if that fails. */
+export async function loadDeferredCatalog() {
   Object.assign(
     catalog,
-    await moderationLoaders
+    await deferredLoaders
       .get(language)?.()
       .catch(() => undefined),
   );

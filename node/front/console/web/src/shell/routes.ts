@@ -1,7 +1,7 @@
 // The views by their paths. The server's list of the first segments is in index.go.
 
 import type { ComponentType } from 'preact';
-import { loadModerationCatalog } from '../core/i18n';
+import { loadDeferredCatalog } from '../core/i18n';
 import { Likes, Reposts, Thread, Versions } from '../posts/thread';
 import { FollowedTags, Tagged } from '../timelines/tags';
 import * as timelines from '../timelines/timelines';
@@ -190,8 +190,8 @@ export const routes: Route[] = [
     'members',
     '/settings/{path...}',
     lazy(
-      () => import('../settings/settings'),
-      (m) => m.Settings,
+      () => Promise.all([import('../settings/settings'), loadDeferredCatalog()]),
+      ([m]) => m.Settings,
     ),
     'settings',
   ),
@@ -208,7 +208,7 @@ export const routes: Route[] = [
     'members',
     '/moderation/{path...}',
     lazy(
-      () => Promise.all([import('../moderation/moderation'), loadModerationCatalog()]),
+      () => Promise.all([import('../moderation/moderation'), loadDeferredCatalog()]),
       ([m]) => m.Moderation,
     ),
     'moderation',
