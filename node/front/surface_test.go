@@ -91,7 +91,7 @@ func (f *surface) accounts() {
 func (f *surface) resetRules() {
 	var op simcluster.Account
 	op.Session.Token = config.Secret{1}.OperatorToken()
-	f.Expect(http.StatusOK, 0, &op, "PATCH", "/v1/moderation/settings", map[string]any{"newcomer_days": 0, "members_only": false}, nil)
+	f.Expect(http.StatusOK, 0, &op, "PATCH", "/v1/moderation/settings", map[string]any{"newcomer_days": 0, "members_only": false, "require_email": false, "proof_of_work": false}, nil)
 	var filters simcluster.PostPage
 	f.Expect(http.StatusOK, 0, &op, "GET", "/v1/moderation/filters", nil, &filters)
 	for _, filter := range filters.Items {
@@ -235,6 +235,8 @@ func (f *surface) named(name string) string {
 		return "en"
 	case "timeline":
 		return "home"
+	case "value":
+		return "10.0.0.0/8"
 	case "rules":
 		return "networks"
 	case "zone":
@@ -252,8 +254,8 @@ func (f *surface) members(schema *apiSchema, broken, value string) []member {
 		if name == broken {
 			m.value = value
 		}
-		// "to" is only valid with one visibility, "assignee" with one action, and a report's "rules" with one reason.
-		dependent := name == "to" || name == "assignee" || name == "rules" && schema.Properties["reason"] != nil
+		// "to" is only valid with one visibility, some fields with one action or without "post", and a report's "rules" with one reason.
+		dependent := name == "to" || schema.Properties["reason"] != nil && slices.Contains(strings.Fields("assignee rules ends_at only media message channel object profile"), name)
 		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 && !dependent {
 			all = append(all, m)
 		}
@@ -383,7 +385,7 @@ func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 // restore or an import, which read their file before they check the rest, nor where one of several
 // members is required or the other account must be followed, which the document cannot express.
 func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
-	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason"}, "moderate-reports": {"reason"}}[a.op.ID], field) {
+	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason", "post"}, "moderate-reports": {"reason"}}[a.op.ID], field) {
 		return false
 	}
 	return a.op.RequestBody == nil || f.doc.bodySchema(a.op) != nil || field != "body"

@@ -129,7 +129,7 @@ func operationsOf(a *api) []documented {
 
 // target fills the path with a value for every parameter.
 func target(path, value string) string {
-	segments := strings.Split(path, "/")
+	segments := strings.Split(strings.Replace(path, "{rules}", "networks", 1), "/")
 	for i, s := range segments {
 		if strings.HasPrefix(s, "{") {
 			segments[i] = value

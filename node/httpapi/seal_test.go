@@ -27,7 +27,7 @@ func paged(a *api) (all []documented) {
 
 // pathOf returns the path of an operation, with a value for each parameter in it.
 func pathOf(op documented) string {
-	parts := strings.Split(op.path, "/")
+	parts := strings.Split(strings.Replace(op.path, "{rules}", "networks", 1), "/")
 	for i, part := range parts {
 		if strings.HasPrefix(part, "{") {
 			parts[i] = postID

@@ -1,16 +1,14 @@
 package s3_test
 
 import (
-	"errors"
-	"fmt"
 	"io"
+	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"grapevine/node/client"
 	"grapevine/node/config"
@@ -24,23 +22,25 @@ func TestAPublicObjectCanBeReportedRemovedRestoredAndPurged(t *testing.T) {
 	env := func(name string) string {
 		return strings.TrimPrefix(g.env[slices.IndexFunc(g.env, func(pair string) bool { return strings.HasPrefix(pair, name) })], name)
 	}
-	bucket := testenv.Must(minio.New(env("AWS_ENDPOINT_URL=http://"), &minio.Options{Region: s3.Region, Creds: credentials.NewStaticV4(env("AWS_ACCESS_KEY_ID="), env("AWS_SECRET_ACCESS_KEY="), "")}))
-	put := func(key string) error {
-		_, err := bucket.PutObject(ctx, "garden", key, strings.NewReader("weeds"), 5, minio.PutObjectOptions{})
-		return err
+	signed := func(method, path, body string) string {
+		r := testenv.Must(http.NewRequestWithContext(ctx, method, env("AWS_ENDPOINT_URL=")+"/garden"+path, strings.NewReader(body)))
+		r.Header.Set("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD")
+		r.Close = true
+		reply, err := http.DefaultClient.Do(signer.SignV4(*r, env("AWS_ACCESS_KEY_ID="), env("AWS_SECRET_ACCESS_KEY="), "", s3.Region))
+		if err != nil {
+			return err.Error()
+		}
+		defer reply.Body.Close()
+		said, _ := io.ReadAll(reply.Body) // a part fails the comparison
+		return string(said)
 	}
 	holds := func(key, want string) {
 		t.Helper()
-		testenv.Await(t, fmt.Sprintf("%s holds %q", key, want), func() bool {
-			object := testenv.Must(bucket.GetObject(ctx, "garden", key, minio.GetObjectOptions{}))
-			defer object.Close()
-			got, _ := io.ReadAll(object)
-			return string(got) == want
-		})
+		testenv.Await(t, key+" answers "+want, func() bool { return strings.Contains(signed("GET", "/"+key, ""), want) })
 	}
 	const policy = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::garden/public*"}]}`
-	if err := errors.Join(bucket.MakeBucket(ctx, "garden", minio.MakeBucketOptions{}), bucket.SetBucketPolicy(ctx, "garden", policy), put("public"), put("private")); err != nil {
-		t.Fatal(err)
+	if problems := signed("PUT", "", "") + signed("PUT", "?policy", policy) + signed("PUT", "/public", "weeds") + signed("PUT", "/private", "weeds"); problems != "" {
+		t.Fatal(problems)
 	}
 	server := httptest.NewServer(g.node.Handler())
 	defer server.Close()
@@ -54,12 +54,12 @@ func TestAPublicObjectCanBeReportedRemovedRestoredAndPurged(t *testing.T) {
 	item := social.Item{Object: "garden/public"}
 	report := testenv.Must(as("bob").Report(ctx, social.NewReport{Item: item, Reason: "legal"}))
 	removal := testenv.Must(operator.Moderate(ctx, social.NewAction{Action: social.ActRemove, Report: report.ID, Reason: "illegal"}))
-	holds("public", "")
+	holds("public", "NoSuchKey")
 	appeal := testenv.Must(as("ada").Appeal(ctx, client.Appeal{Action: removal.ID, Text: "it is art"}))
 	testenv.Must(operator.Moderate(ctx, social.NewAction{Action: social.ActRestore, Report: appeal.ID}))
 	holds("public", "weeds")
 
 	testenv.Must(operator.Moderate(ctx, social.NewAction{Action: social.ActPurge, Item: item, Reason: "illegal"}))
-	holds("private", "")
-	testenv.Await(t, "the bytes are refused", func() bool { return minio.ToErrorResponse(put("again")).Code == "AccessDenied" })
+	holds("private", "NoSuchKey")
+	testenv.Await(t, "the bytes are refused", func() bool { return strings.Contains(signed("PUT", "/again", "weeds"), "AccessDenied") })
 }

@@ -247,7 +247,7 @@ func (l limit) run(c *cluster) {
 }
 
 func (l limit) fill(s *scene, request string) {
-	for range l.most {
+	for range 10 * l.most { // the first may add nothing, until the node has read a new rule
 		s.given(request)
 		if l.most > mostRequests || len(l.items(s)) >= l.most-room {
 			break
