@@ -18,7 +18,7 @@ const protoMedia = "node/media/5"
 
 func (n *Node) startMedia(metrics prometheus.Registerer, rules *policy.Service) *media.Service {
 	service := media.New(media.Config{
-		Rows: n.store, Files: n.files, Dir: n.deps.Uploads, Converter: n.cfg.Converter, FFmpeg: n.cfg.FFmpeg, Screen: rules.Screen,
+		Rows: n.store, Files: n.files, Dir: n.deps.Uploads, Converter: n.cfg.Converter, FFmpeg: n.cfg.FFmpeg, Screen: rules.Screen, Log: n.log,
 		MaxBytes: int64(n.cfg.MaxUploadMB) << 20, MaxPixels: n.cfg.MaxMegapixels * 1_000_000, HasFederated: rules.HasFederated, Now: n.deps.Now,
 		Remote: media.RemoteConfig{
 			Fetch: n.federation.FetchFile, Refuses: n.federation.RefusesFile, Dir: n.deps.RemoteMedia, CacheBytes: int64(n.cfg.RemoteMediaMB) << 20,

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"grapevine/node/front/s3"
+	"grapevine/services/content/media"
+	"grapevine/services/content/previews"
 	"grapevine/services/moderation"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/timers"
@@ -12,7 +14,7 @@ import (
 )
 
 // startModeration starts the background work of moderation, and the timers of all services.
-func (n *Node) startModeration(moderators *moderation.Service) {
+func (n *Node) startModeration(moderators *moderation.Service, pages *previews.Service) {
 	n.checkBlocklists(moderators)
 	n.sweep(moderators.Retention(n.clock.Earliest))
 	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
@@ -22,6 +24,8 @@ func (n *Node) startModeration(moderators *moderation.Service) {
 
 	runner := timers.Runner{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Now: n.clock.Earliest, Handlers: moderators.Timers(), Log: n.log}
 	runner.Handlers[schema.ConfirmationEnds], runner.Handlers[schema.OldPostsDue] = moderators.Users.DeleteUnconfirmed, moderators.Posts.DeleteOld
+	runner.Handlers[schema.LinksChanged], runner.Handlers[schema.VideoUploaded] = pages.VerifyLinks, n.media.Convert
+	runner.Slow = map[schema.TimerKind]timers.Slow{schema.LinksChanged: {Timeout: previews.VerifyTime, AtOnce: 16}, schema.VideoUploaded: {Timeout: media.ConversionTime, AtOnce: 1}}
 	n.parts.add("timers", n.onceSureOfTime(runner.Run))
 }
 

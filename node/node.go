@@ -191,7 +191,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	accounts, err = users.New(users.Config{
 		Rows: n.store, Secrets: n.secrets, Now: n.deps.Now, Earliest: n.clock.Earliest, Cache: n.cache, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
-		MembersOnly: rules.MembersOnly, HasFederated: rules.HasFederated,
+		MembersOnly: rules.MembersOnly, HasFederated: rules.HasFederated, PublicURL: n.cfg.PublicURL,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
@@ -233,7 +233,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Web: servers, Ended: n.logInEnded, Now: n.deps.Now,
 		Inbox: inbox, Object: n.publishedObject, Backups: n.backupsHolding,
 	}
-	n.startModeration(moderators)
+	n.startModeration(moderators, previewService)
 	n.makeEmoji(uploads, moderators)
 	news := &announcements.Service{Rows: n.store, Admins: moderators, Users: accounts, Now: n.deps.Now, IsCustomEmoji: n.emoji.Has}
 	n.parts.add("the events of announcements", until(news.Run))
@@ -278,7 +278,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Previews: previewService,
 		Publishing: publisher,
-		Moderation: moderators, Security: accounts, Channels: inbox,
+		Moderation: moderators, Security: accounts, Passkeys: accounts, SignOn: takeovers.SignOn, Channels: inbox,
 		Media:         uploads,
 		Emoji:         n.emoji,
 		Notifications: inbox,
@@ -405,7 +405,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService, Users: accounts,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed, ExplainDelivery: n.federation.ExplainDelivery,
 		Version: Version(), Formats: Formats(), Upgrade: n.upgrade, Started: n.started, Joins: n.joins, Strangers: n.network.Strangers, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
-		Settings: func() []string { return n.settings.Current().Common() }, LostFiles: n.lostFiles,
+		Settings: func() []string { return n.settings.Current().Common() }, LostFiles: n.lostFiles, LacksFFmpeg: n.cfg.FFmpeg == "",
 		Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate, HasOverdue: n.restoring.HasOverdue,
 		Problems: n.withWrongDomain(n.withRefusedNodes(n.problems)),

@@ -16,7 +16,7 @@ func (n *Node) makeImports(accounts *users.Service, postService *posts.Service, 
 		Rows: n.store, Users: accounts, Posts: postService, PartitionOf: (*liveRing)(n).PartitionOf, Backlog: n.fanout.Pending, Now: n.deps.Now,
 	})
 	return imports, &takeover.Service{
-		Rows: n.store, Bulk: imports, Files: n.files, Users: accounts, OAuth: grants, Push: pushes, Federation: n.federation, Policy: n.policy, Moderation: moderators,
+		Rows: n.store, Bulk: imports, Files: n.files, Users: accounts, SignOn: n.makeSignOn(moderators), OAuth: grants, Push: pushes, Federation: n.federation, Policy: n.policy, Moderation: moderators,
 		Release: Version(), Now: n.deps.Now,
 	}
 }

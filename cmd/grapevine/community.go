@@ -24,6 +24,7 @@ type communityVerbs struct {
 	Domains    domainVerbs    `cmd:"" help:"Suspend, limit and allow other servers."`
 	Blocklists blocklistVerbs `cmd:"" help:"Subscribe to block lists, and review their changes."`
 	SignUps    signUpVerbs    `cmd:"" help:"Block mailboxes, mail domains and networks, or allow only some mail domains."`
+	SSO        ssoVerbs       `cmd:"" name:"sso" help:"Let members log in through an OpenID provider."`
 	Relays     relayVerbs     `cmd:"" help:"Exchange public posts with many servers through relays."`
 	Invite     inviteVerb     `cmd:"" help:"Create an invitation and print its link."`
 	Uninvite   endRuleVerb    `cmd:"" help:"Revoke an invitation."`
@@ -70,6 +71,7 @@ func ruleRows(s social.Settings) *rows {
 	t.add("sign-up", s.SignUp, "-")
 	t.add("members-only", s.MembersOnly, "-")
 	t.add("restrict-moderators", s.RestrictModerators, "-")
+	t.add("require-staff-two-factor", s.RequireStaffTwoFactor, "-")
 	t.add("require-email", s.RequireEmail, "-")
 	t.add("proof-of-work", s.ProofOfWork, "-")
 	t.add("ip-days", s.IPDays, "-")
@@ -77,6 +79,9 @@ func ruleRows(s social.Settings) *rows {
 	t.add("federation", cmp.Or(s.Federation, social.FederationOff), "-")
 	if s.FederationDomain != "" {
 		t.add("federation-domain", s.FederationDomain, "-")
+		t.add("publish-peers", s.PublishPeers, "-")
+		t.add("publish-blocks", cmp.Or(s.PublishBlocks, social.ToNobody), "-")
+		t.add("publish-block-reasons", cmp.Or(s.PublishBlockReasons, social.ToNobody), "-")
 		t.add("signed-fetches", s.SignedFetches, "-")
 		t.add("remote-days", cmp.Or(s.RemoteDays, social.DefaultRemoteDays), "-")
 	}
@@ -100,6 +105,11 @@ type setRulesVerb struct {
 	ProofOfWork            *bool `negatable:"" help:"Require a proof of work to sign up. Apps then send people to the web app."`
 	IPDays                 *int  `name:"ip-days" placeholder:"N" help:"Keep the IP addresses of sign-ups and logins for this many days; 0 stores none."`
 	ApprovalWhenUnattended *bool `negatable:"" help:"Change open sign-up to approval once no moderator has been seen for a week."`
+	RequireStaffTwoFactor  *bool `negatable:"" help:"Let moderators and admins use their role only while they have a second factor."`
+
+	PublishPeers        *bool            `negatable:"" help:"Let anybody list the servers that the community knows."`
+	PublishBlocks       *social.Audience `enum:"nobody,members,everyone" placeholder:"WHO" help:"Who can list the limited and suspended domains: ${enum}."`
+	PublishBlockReasons *social.Audience `enum:"nobody,members,everyone" placeholder:"WHO" help:"Who also sees their public comments: ${enum}."`
 }
 
 // Help implements kong.HelpProvider.
@@ -126,6 +136,7 @@ func (v *setRulesVerb) Run(c *console) error {
 			SignUp: v.SignUp, MembersOnly: v.MembersOnly, NewcomerDays: v.NewcomerDays, NewcomerPosts: v.NewcomerPosts,
 			Federation: v.Federation, SignedFetches: v.SignedFetches, RemoteDays: v.RemoteDays, RestrictModerators: v.RestrictModerators,
 			RequireEmail: v.RequireEmail, ProofOfWork: v.ProofOfWork, IPDays: v.IPDays, ApprovalWhenUnattended: v.ApprovalWhenUnattended,
+			RequireStaffTwoFactor: v.RequireStaffTwoFactor, PublishPeers: v.PublishPeers, PublishBlocks: v.PublishBlocks, PublishBlockReasons: v.PublishBlockReasons,
 		}
 		s, err := as.ChangeSettings(c.ctx, patch)
 		if err != nil {

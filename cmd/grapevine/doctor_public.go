@@ -59,6 +59,10 @@ func publicRisks() []publicRisk {
 		"there is no sign-up limit: one client can create any number of accounts",
 		"run `grapevine config set --signups-per-minute 10 --secret-file FILE`, and restart one node at a time",
 	}, {
+		func(n publicNode) bool { return n.Settings.LacksFFmpeg },
+		"ffmpeg is not installed: videos get no preview, and those of iPhones stay in HEVC, which some browsers cannot play",
+		"install ffmpeg, as with `apt install ffmpeg`" + onEachNode,
+	}, {
 		publicNode.exposesOperations,
 		"/metrics and the cluster's status are open to everyone",
 		"set --admin 127.0.0.1:7403, and have your monitoring scrape that address" + onEachNode,

@@ -229,7 +229,7 @@ func (v *roleVerb) Run(c *console) error {
 
 type resetVerb struct {
 	subject   `embed:""`
-	TwoFactor bool `help:"Using the code also turns off two-factor authentication."`
+	TwoFactor bool `help:"Using the code also removes the authenticator app and the passkeys."`
 }
 
 // Help implements kong.HelpProvider.

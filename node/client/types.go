@@ -340,3 +340,22 @@ const (
 	AccessWorkerToken   = social.AccessWorkerToken
 	AccessScheduledPost = social.AccessScheduledPost
 )
+
+// What profiles and admins publish.
+type (
+	VerifiedLink = social.VerifiedLink
+	Audience     = social.Audience
+)
+
+// The audiences.
+const (
+	ToNobody   = social.ToNobody
+	ToMembers  = social.ToMembers
+	ToEveryone = social.ToEveryone
+)
+
+// Further entries of the audit log.
+const (
+	ActSingleSignOn = social.ActSingleSignOn
+	ActFormer       = social.ActFormer
+)

@@ -69,6 +69,9 @@ func (a *api) loadFile(x *exchange, name string) (err error) {
 	if c.Public && x.AdmitVisitor(ctx) == nil {
 		caching = publicFile
 	}
+	if c.WillChange {
+		caching, id = "no-store", id+"-unconverted"
+	}
 	c.ID = id // do not reveal the copy's id to the moderator
 	return x.serveContent(c, caching)
 }

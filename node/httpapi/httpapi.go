@@ -50,6 +50,8 @@ type Config struct {
 	Moderation    Moderation
 	Announcements Announcements
 	Security      Security
+	Passkeys      Passkeys
+	SignOn        SignOn
 	Webhooks      Webhooks
 	Jobs          Jobs
 	Background    Background
@@ -134,6 +136,8 @@ func (a *api) routes() {
 	a.sessionRoutes()
 	a.recoveryRoutes()
 	a.factorRoutes()
+	a.passkeyRoutes()
+	a.signOnRoutes()
 	a.reportRoutes()
 	a.caseworkRoutes()
 	a.ruleRoutes()

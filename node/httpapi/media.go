@@ -45,7 +45,7 @@ func (a *api) mediaRoutes() {
 			"post are deleted after a day. Images can be JPEG, PNG, GIF, WebP, HEIC or AVIF. HEIC and AVIF are converted to JPEG, or to PNG if " +
 			"they have transparency. Images are rotated upright and get a preview and a BlurHash; an animated GIF also gets a video. Video and audio can be MP4 (including " +
 			"QuickTime and 3GP), WebM or Ogg, and audio can also be MP3, AAC, FLAC or WAV. The file's tracks determine whether it is video or " +
-			"audio. Both get a duration; video also gets its dimensions and, if ffmpeg is installed, a preview. Location, time and device " +
+			"audio. Both get a duration; video also gets its dimensions and, if ffmpeg is installed, a preview and a conversion from HEVC. Location, time and device " +
 			"metadata are removed.",
 		Parameters: []*huma.Param{{Name: "description", In: "query", Description: "Alt text, when the body is the raw file.", Schema: &huma.Schema{Type: huma.TypeString}}},
 		RequestBody: &huma.RequestBody{Required: true, Description: "The file.", Content: map[string]*huma.MediaType{

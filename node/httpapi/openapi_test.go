@@ -19,6 +19,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"grapevine/node/apitypes"
 	"grapevine/node/client"
 	"grapevine/services/social"
 )
@@ -179,6 +180,16 @@ var bodies = map[string]any{
 	"set-auto-delete":              social.AutoDelete{Days: 30},
 	"add-sign-up-rule":             social.NewSignUpRule{Value: "192.0.2.0/24"},
 	"export-suspended":             social.Credentials{Username: "alice", Password: "correct horse"},
+	"get-passkey-options":          apitypes.Proof{Password: "correct horse"},
+	"remove-passkey":               apitypes.Proof{Password: "correct horse"},
+	"unlink-sso":                   apitypes.Proof{Password: "correct horse"},
+	"add-passkey":                  map[string]any{"name": "Laptop", "credential": struct{}{}},
+	"get-passkey-challenge":        social.FirstFactor{},
+	"get-passkey-ticket":           map[string]any{"credential": struct{}{}},
+	"finish-sso":                   social.SignOnCallback{Flow: "a flow"},
+	"sign-up-by-sso":               social.ExternalSignUp{Identity: "a person", Username: "alice"},
+	"link-sso":                     map[string]any{"identity": "a person", "username": "alice", "password": "correct horse"},
+	"set-sso-provider":             social.Provider{Issuer: "https://id.example", ClientID: "grapevine"},
 	"delete-suspended":             social.Credentials{Username: "alice", Password: "correct horse"},
 	"appeal":                       client.Appeal{Action: postID, Text: "it was a joke"},
 	"moderate-reports":             social.NewBulkAction{Action: social.ActDismiss, Reports: []string{postID}},

@@ -84,11 +84,11 @@ func isProbe(path string) bool {
 // own limit.
 func checksPassword(r *http.Request) bool {
 	switch r.Method + " " + r.URL.Path {
-	case "POST /v1/users", "POST /v1/sessions", "POST /v1/appeals", "POST /v1/suspended/export", "POST /v1/suspended/delete":
+	case "POST /v1/users", "POST /v1/sessions", "POST /v1/appeals", "POST /v1/suspended/export", "POST /v1/suspended/delete", "POST /v1/passkeys/challenges":
 		return true
 	}
 	switch r.Method + " " + path.Base(r.URL.Path) {
-	case "PUT password", "PUT email", "POST two-factor", "POST disable", "POST move":
+	case "PUT password", "PUT email", "POST two-factor", "POST disable", "POST move", "POST options", "POST remove", "POST unlink":
 		return true
 	}
 	return strings.HasPrefix(r.URL.Path, resetsPath)
@@ -96,7 +96,8 @@ func checksPassword(r *http.Request) bool {
 
 // asksOtherServers reports whether a request may wait for another server.
 func asksOtherServers(path string) bool {
-	return path == resolvePath || strings.HasSuffix(path, "/aliases") || path == relaysPath || strings.HasPrefix(path, subscriptionsPath)
+	return path == resolvePath || strings.HasSuffix(path, "/aliases") || path == relaysPath || strings.HasPrefix(path, subscriptionsPath) ||
+		strings.HasPrefix(path, "/v1/sso/") || path == "/v1/cluster/sso"
 }
 
 // isUpload reports whether a request's body has limits of its own.

@@ -63,7 +63,7 @@ var scopeOperations = map[social.Scope]string{
 	"admin:write":         "moderate moderate-reports add-sign-up-rule remove-sign-up-rule import-sign-up-rules add-moderation-note remove-moderation-note remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule import-blocklist add-relay remove-relay subscribe-to-blocklist set-blocklist-mode preview-blocklist apply-blocklist unsubscribe-from-blocklist list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
-		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor
+		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor list-passkeys get-passkey-options add-passkey remove-passkey unlink-sso
 		create-access-key list-access-keys revoke-access-key list-access enable-access
 		get-auto-delete set-auto-delete export-for-owner
 		export-user start-export load-export import-user start-import load-import-failures set-aliases move cancel-move

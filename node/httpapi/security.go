@@ -21,6 +21,7 @@ type Security interface {
 	Enrol(ctx context.Context, who social.Identity, ref, password string) (social.Enrolment, error)
 	EnableTwoFactor(ctx context.Context, who social.Identity, ref, code string) ([]string, error)
 	DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error
+	Unlink(ctx context.Context, who social.Identity, ref, password string) error
 	// AsLockedOut returns the context and identity with which that owner exports or deletes the account.
 	AsLockedOut(ctx context.Context, c social.Credentials) (context.Context, social.Identity, error)
 	// Suspension returns the owner of a suspended account, and the id of the action.

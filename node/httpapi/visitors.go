@@ -22,6 +22,12 @@ var openRoutes = map[string]bool{
 
 	"POST /v1/users":                       true,
 	"POST /v1/sessions":                    true,
+	"POST /v1/passkeys/challenges":         true,
+	"POST /v1/passkeys/tickets":            true,
+	"POST /v1/sso/flows":                   true,
+	"POST /v1/sso/tickets":                 true,
+	"POST /v1/sso/accounts":                true,
+	"POST /v1/sso/links":                   true,
 	"GET /v1/sign-up-challenge":            true,
 	"POST /v1/suspended/export":            true,
 	"POST /v1/suspended/delete":            true,

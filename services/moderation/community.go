@@ -104,8 +104,10 @@ func (s *Service) Describe(ctx context.Context, who social.Identity, patch socia
 func tidyRules(rules []string) ([]string, error) {
 	tidied := make([]string, len(rules))
 	for i, rule := range rules {
-		if tidied[i] = tidy(rule); !text.Visible(rule) || utf8.RuneCountInString(tidied[i]) > social.MaxRule {
-			return nil, social.InvalidField(fmt.Sprintf("rules[%d]", i), "must have 1 to %d characters", social.MaxRule)
+		tidied[i] = tidy(rule)
+		rule, hint, _ := strings.Cut(tidied[i], social.RuleHint)
+		if !text.Visible(rule) || utf8.RuneCountInString(rule) > social.MaxRule || utf8.RuneCountInString(hint) > social.MaxRuleHint {
+			return nil, social.InvalidField(fmt.Sprintf("rules[%d]", i), "must have 1 to %d characters, and its explanation at most %d", social.MaxRule, social.MaxRuleHint)
 		}
 	}
 	return tidied, nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"grapevine/services/platform/schema"
@@ -94,7 +95,7 @@ func citedRules(r social.Report, current func() []string) (cited []social.CitedR
 		if i := slices.IndexFunc(r.Rules, func(stored social.CitedRule) bool { return stored.Number == n }); i >= 0 {
 			rule = r.Rules[i]
 		} else if all := current(); n <= len(all) {
-			rule.Text = all[n-1]
+			rule.Text, _, _ = strings.Cut(all[n-1], social.RuleHint)
 		}
 		cited = append(cited, rule)
 	}

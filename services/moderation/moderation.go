@@ -71,6 +71,7 @@ type Service struct {
 	Now   func() time.Time
 
 	community atomic.Pointer[social.Community] // the last value read
+	known     peerList
 }
 
 // staff is a user who may moderate.
@@ -91,7 +92,18 @@ func (s *Service) staff(ctx context.Context, who social.Identity, least social.R
 	if err == nil && u.Role.Rank() < least.Rank() {
 		err = social.Errorf(social.Forbidden, "this requires the %s role; an admin or the operator can grant it with `grapevine user role`", least)
 	}
+	if err == nil && s.Policy.RequiresStaffTwoFactor(ctx) {
+		err = s.checkSecondFactor(ctx, u.ID)
+	}
 	return staff{u.ID, u.Username, u.Role.Rank()}, err
+}
+
+func (s *Service) checkSecondFactor(ctx context.Context, user string) error {
+	has, err := s.Users.HasSecondFactor(ctx, user)
+	if err == nil && !has {
+		err = social.Errorf(social.Forbidden, "staff need a second factor here; add an authenticator app or a passkey under Settings > Account and security")
+	}
+	return err
 }
 
 // checkOutranks fails with Forbidden unless by has a higher rank than the account.

@@ -3,11 +3,13 @@ package moderation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
@@ -28,6 +30,9 @@ func (s *Service) Challenge(username string) (social.Challenge, error) {
 // Configure changes settings, and returns them all.
 func (s *Service) Configure(ctx context.Context, who social.Identity, patch social.SettingsPatch) (social.Settings, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
+	if err == nil && by != operator && patch.RequireStaffTwoFactor != nil && *patch.RequireStaffTwoFactor {
+		err = s.checkSecondFactor(ctx, by.id)
+	}
 	if err == nil {
 		err = txn.Run(ctx, social.Operators, func(tx context.Context) error {
 			domain, err := s.Policy.CheckFederation(tx, patch)
@@ -41,7 +46,7 @@ func (s *Service) Configure(ctx context.Context, who social.Identity, patch soci
 			return s.commit(tx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), append(ms, domain...)...)
 		})
 	}
-	if err == nil && (patch.Federation != nil || patch.SignedFetches != nil || patch.RemoteDays != nil || patch.RestrictModerators != nil || patch.IPDays != nil) {
+	if err == nil && (patch.Federation != nil || patch.SignedFetches != nil || patch.RemoteDays != nil || patch.RestrictModerators != nil || patch.IPDays != nil || patch.RequireStaffTwoFactor != nil) {
 		err = s.Policy.Refresh(ctx)
 	}
 	if err == nil && patch.MembersOnly != nil {
@@ -156,4 +161,19 @@ func (s *Service) EndInvite(ctx context.Context, who social.Identity, code strin
 		ms = append(ms, store.Mutation{Key: schema.InviteUse(invite.Code, use), Op: store.Remove})
 	}
 	return s.commit(ctx, s.entry(by, social.ActEndInvite, invite.Code, terms(invite)), ms...)
+}
+
+// SetProvider stores the provider of single sign-on for the operator, or removes it if it is zero. It returns once all nodes apply that.
+func (s *Service) SetProvider(ctx context.Context, p schema.Provider) error {
+	if !s.Policy.Version.Enables(schema.SignInMethods) {
+		return social.ErrUpgrading
+	}
+	logged := s.entry(operator, social.ActSingleSignOn, social.Operators, cmp.Or(p.Issuer, "off"))
+	if p.Only {
+		logged.Reason += ", as the only way to log in"
+	}
+	if err := s.commit(ctx, logged, store.Mutation{Key: schema.ProviderSetting(), Op: store.Put, Value: schema.Document(p)}); err != nil {
+		return err
+	}
+	return errors.Join(s.Policy.Refresh(ctx), policy.AwaitNodes(ctx))
 }

@@ -56,6 +56,8 @@ var summaries = map[social.Act]string{
 	social.ActChangeAnnouncement: "edited an announcement",
 	social.ActRemoveAnnouncement: "removed an announcement",
 
+	social.ActSingleSignOn:         "set single sign-on to {value}",
+	social.ActFormer:               "{value} on the former server",
 	social.ActExport:               "exported the account {user}",
 	social.ActAddSignUpRule:        "set a sign-up rule for {value}",
 	social.ActRemoveSignUpRule:     "removed the sign-up rule for {value}",
@@ -199,6 +201,14 @@ func describeSettings(stored string) string {
 	}
 	either(patch.MembersOnly, "Only members can see posts and profiles.", "Visitors can see public posts and profiles.")
 	either(patch.RestrictModerators, "Only admins can reset passwords and delete accounts.", "Moderators can reset passwords and delete accounts.")
+	either(patch.RequireStaffTwoFactor, "Staff need a second factor.", "Staff need no second factor.")
+	either(patch.PublishPeers, "The known servers are public.", "The known servers are not public.")
+	if who := patch.PublishBlocks; who != nil {
+		said = append(said, "Blocked domains are shown to "+string(*who)+".")
+	}
+	if who := patch.PublishBlockReasons; who != nil {
+		said = append(said, "Their public comments are shown to "+string(*who)+".")
+	}
 	either(patch.RequireEmail, "New accounts must confirm an email address.", "An email address is optional.")
 	either(patch.ProofOfWork, "Signing up takes a proof of work.", "Signing up takes no proof of work.")
 	either(patch.ApprovalWhenUnattended, "Sign-ups need approval after a week without moderators.", "Sign-up does not change by itself.")

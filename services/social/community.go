@@ -21,7 +21,7 @@ type Community struct {
 type CommunityPatch struct {
 	Name        *string   `json:"name,omitempty" maxLength:"64"`
 	Description *string   `json:"description,omitempty" maxLength:"5000"`
-	Rules       *[]string `json:"rules,omitempty" maxItems:"30" nullable:"false" doc:"Replaces all rules. Each has at most 500 characters."`
+	Rules       *[]string `json:"rules,omitempty" maxItems:"30" nullable:"false" doc:"Replaces all rules. Each has at most 500 characters, and after an empty line an explanation of up to 1,500."`
 	Contact     *string   `json:"contact,omitempty" maxLength:"254"`
 	ContactUser *string   `json:"contact_user,omitempty" maxLength:"64" doc:"A user ID or @name."`
 }
@@ -31,3 +31,9 @@ const DefaultCommunityName = "Grapevine"
 
 // MaxRule is the maximum length of a community's rule, in characters.
 const MaxRule = 500
+
+// RuleHint separates a rule from its explanation, if it has one.
+const RuleHint = "\n\n"
+
+// MaxRuleHint is the maximum length of that explanation, in characters.
+const MaxRuleHint = 1500

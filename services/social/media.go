@@ -15,11 +15,12 @@ type Media struct {
 	BlurHash    string  `json:"blurhash,omitempty" doc:"A placeholder to show while the image loads; see blurha.sh."`
 	Description string  `json:"description" doc:"Alt text."`
 
-	Focus     *Focus     `json:"focus,omitempty" doc:"The point to keep in view when the preview is cropped. The default is the centre."`
-	Thumbnail *Thumbnail `json:"thumbnail,omitempty" doc:"The preview that the uploader chose, for video or audio."`
-	Silent    bool       `json:"silent,omitempty" doc:"Set for a video without an audio track."`
-	VideoURL  string     `json:"video_url,omitempty" doc:"For an animated GIF: the path of the same animation as an MP4 video. Absent if the GIF is very large."`
-	FrameRate float64    `json:"frame_rate,omitempty" doc:"Of a video: its average number of frames a second, if that is known."`
+	Focus      *Focus     `json:"focus,omitempty" doc:"The point to keep in view when the preview is cropped. The default is the centre."`
+	Thumbnail  *Thumbnail `json:"thumbnail,omitempty" doc:"The preview that the uploader chose, for video or audio."`
+	Silent     bool       `json:"silent,omitempty" doc:"Set for a video without an audio track."`
+	VideoURL   string     `json:"video_url,omitempty" doc:"For an animated GIF: the path of the same animation as an MP4 video. Absent if the GIF is very large."`
+	FrameRate  float64    `json:"frame_rate,omitempty" doc:"Of a video: its average number of frames a second, if that is known."`
+	Processing bool       `json:"processing,omitempty" doc:"Of an upload: it is a video that is being converted to H.264. It can be posted already. Afterwards url serves the result, and the other members still describe the upload."`
 
 	RemoteURL   string `json:"remote_url,omitempty" doc:"For a file of another server: where people can open it there. Offer it as a link, and do not load it unasked. Until the file has been fetched, its size is 0, and its type and dimensions are what that server claims."`
 	Unavailable bool   `json:"unavailable,omitempty" doc:"Set for a file of another server that is too large or has an unsupported format. Show a link to remote_url instead."`

@@ -177,6 +177,8 @@ const (
 	ActInvite       Act = "invite"
 	ActEndInvite    Act = "end_invite"
 	ActExport       Act = "export"
+	ActSingleSignOn Act = "single_sign_on"
+	ActFormer       Act = "former_server" // an entry in the log of a server that was taken over. Its reason says what was done
 )
 
 // NewAction is the input for a moderator action. Key, when not empty, is the Idempotency-Key.
@@ -238,7 +240,7 @@ type ModerationNote struct {
 // Action is an entry of the audit log. It is kept permanently.
 type Action struct {
 	ID            string    `json:"id"`
-	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite, set_emoji, remove_emoji, announce, change_announcement, remove_announcement, suspend_domain, limit_domain, allow_domain, set_domain_rule, remove_domain_rule, import_domain_rules, add_sign_up_rule, remove_sign_up_rule, import_sign_up_rules, export."`
+	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite, set_emoji, remove_emoji, announce, change_announcement, remove_announcement, suspend_domain, limit_domain, allow_domain, set_domain_rule, remove_domain_rule, import_domain_rules, add_sign_up_rule, remove_sign_up_rule, import_sign_up_rules, export, single_sign_on, former_server."`
 	CreatedAt     time.Time `json:"created_at"`
 	Moderator     string    `json:"moderator" doc:"The ID of the moderator, or \"operator\"."`
 	ModeratorName string    `json:"moderator_name,omitempty" doc:"Its username at the time."`
@@ -288,7 +290,13 @@ type Settings struct {
 	NewcomerPosts int        `json:"newcomer_posts" doc:"How many posts a new account can make in 24 hours. Posts with a link or more than five mentions are held for review."`
 	MembersOnly   bool       `json:"members_only" doc:"Without an account, nothing is served but the community's description, log-in and sign-up."`
 
-	RestrictModerators bool `json:"restrict_moderators,omitempty" doc:"Only admins can reset passwords and delete accounts. Moderators can still reject sign-ups."`
+	RestrictModerators    bool         `json:"restrict_moderators,omitempty" doc:"Only admins can reset passwords and delete accounts. Moderators can still reject sign-ups."`
+	RequireStaffTwoFactor bool         `json:"require_staff_two_factor,omitempty" doc:"Moderators and admins can use their role only while they have an authenticator app or a passkey."`
+	SingleSignOn          SingleSignOn `json:"single_sign_on,omitzero" required:"false" doc:"Present if the operator has set up a provider."`
+
+	PublishPeers        bool     `json:"publish_peers,omitempty" doc:"Anybody can list the servers that the community knows."`
+	PublishBlocks       Audience `json:"publish_blocks,omitempty" enum:"nobody,members,everyone" doc:"Who can list the limited and suspended domains. Absent means nobody."`
+	PublishBlockReasons Audience `json:"publish_block_reasons,omitempty" enum:"nobody,members,everyone" doc:"Who also sees their public comments. Absent means nobody."`
 
 	RequireEmail           bool `json:"require_email,omitempty" doc:"A new account works only once its email address is confirmed. This needs email to be set up."`
 	ProofOfWork            bool `json:"proof_of_work,omitempty" doc:"Signing up takes a solved ALTCHA challenge. Mastodon apps send people to the web app for it."`
@@ -309,7 +317,12 @@ type SettingsPatch struct {
 	NewcomerPosts *int        `json:"newcomer_posts,omitempty" minimum:"1" maximum:"1000"`
 	MembersOnly   *bool       `json:"members_only,omitempty"`
 
-	RestrictModerators *bool `json:"restrict_moderators,omitempty"`
+	RestrictModerators    *bool `json:"restrict_moderators,omitempty"`
+	RequireStaffTwoFactor *bool `json:"require_staff_two_factor,omitempty"`
+
+	PublishPeers        *bool     `json:"publish_peers,omitempty"`
+	PublishBlocks       *Audience `json:"publish_blocks,omitempty" enum:"nobody,members,everyone"`
+	PublishBlockReasons *Audience `json:"publish_block_reasons,omitempty" enum:"nobody,members,everyone"`
 
 	RequireEmail           *bool `json:"require_email,omitempty"`
 	ProofOfWork            *bool `json:"proof_of_work,omitempty"`
@@ -369,3 +382,18 @@ const (
 	// EvidenceDays is for how many days an open report or appeal keeps its evidence.
 	EvidenceDays = 180
 )
+
+// Audience says who may see something that admins publish.
+type Audience string
+
+// The audiences. The zero value is like ToNobody.
+const (
+	ToNobody   Audience = "nobody"
+	ToMembers  Audience = "members"
+	ToEveryone Audience = "everyone"
+)
+
+// Includes reports whether a reader is in the audience.
+func (a Audience) Includes(isMember bool) bool {
+	return a == ToEveryone || a == ToMembers && isMember
+}

@@ -6,8 +6,11 @@ import "time"
 type Security struct {
 	Email         string `json:"email,omitempty" doc:"The confirmed address."`
 	Unconfirmed   string `json:"unconfirmed_email,omitempty" doc:"An address that is awaiting confirmation."`
-	TwoFactor     bool   `json:"two_factor" doc:"Whether two-factor authentication is on."`
+	TwoFactor     bool   `json:"two_factor" doc:"Whether an authenticator app is set up."`
 	RecoveryCodes int    `json:"recovery_codes" doc:"How many are left."`
+	NoPassword    bool   `json:"no_password,omitempty" doc:"The account has no password."`
+	Passkeys      int    `json:"passkeys,omitempty" doc:"How many it has. With any, the password alone does not log in."`
+	SingleSignOn  bool   `json:"single_sign_on,omitempty" doc:"Whether it is linked to the community's provider."`
 }
 
 // Enrolment holds the data needed to set up an authenticator app (TOTP, RFC 6238).

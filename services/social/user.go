@@ -4,8 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/base32"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // User is an account as everybody sees it.
@@ -21,6 +23,8 @@ type User struct {
 	CreatedAt time.Time       `json:"created_at"`
 
 	BioHTML string `json:"bio_html,omitempty" doc:"For an account of another server: the bio as sanitized HTML, like the html of a post. Absent if that would add nothing."`
+	// VerifiedLinks is nil if there are none.
+	VerifiedLinks *[]VerifiedLink `json:"verified_links,omitempty" nullable:"false" doc:"The values of fields that are pages which link back to the profile with rel=me."`
 	// FieldsHTML is nil if no field has any.
 	FieldsHTML *[]string `json:"fields_html,omitempty" nullable:"false" doc:"The same for the value of each of fields, in their order. An item is empty if it would add nothing."`
 
@@ -80,12 +84,13 @@ type NewUser struct {
 	Password    string
 	DisplayName string // the username when empty
 	Bio         string
-	Email       string // optional; it is sent a confirmation code
-	Device      string // names the login that comes with the account
-	Invite      string // the code of an invitation
-	Reason      string // for moderators who approve sign-ups
-	Language    string // the default language of its posts
-	Proof       string // a solved Challenge
+	Email       string           // optional; it is sent a confirmation code
+	Device      string           // names the login that comes with the account
+	Invite      string           // the code of an invitation
+	Reason      string           // for moderators who approve sign-ups
+	Language    string           // the default language of its posts
+	Proof       string           // a solved Challenge
+	External    ExternalIdentity // if it has an ID, it replaces the password
 	// Key makes the sign-up safe to repeat: the same key and password lead to the same
 	// account. It has at most MaxKey bytes; empty means none.
 	Key string
@@ -174,4 +179,38 @@ func SubstituteName(lost, user string, i int) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%d", lost, user, i))
 	suffix := strings.ToLower(base32.StdEncoding.EncodeToString(sum[:])[:4])
 	return lost[:min(len(lost), MaxUsername-len(suffix)-1)] + "_" + suffix
+}
+
+// VerifiedLink is a link in a profile whose page links back.
+type VerifiedLink struct {
+	URL        string    `json:"url"`
+	VerifiedAt time.Time `json:"verified_at"`
+}
+
+// Links returns the values of the profile's fields that are only a URL. If one has markup, which may lead elsewhere, it does not count.
+func (u User) Links() (links []string) {
+	if u.Fields == nil {
+		return nil
+	}
+	var marked []string
+	for i, f := range *u.Fields {
+		if u.FieldHTML(i) != "" {
+			marked = append(marked, f.Value)
+		} else if (strings.HasPrefix(f.Value, "https://") || strings.HasPrefix(f.Value, "http://")) && !strings.ContainsFunc(f.Value, unicode.IsSpace) {
+			links = append(links, f.Value)
+		}
+	}
+	return slices.DeleteFunc(links, func(link string) bool { return slices.Contains(marked, link) })
+}
+
+// VerifiedAt returns when the value of a field was verified, or nil.
+func (u User) VerifiedAt(value string) *time.Time {
+	if u.VerifiedLinks != nil {
+		for _, l := range *u.VerifiedLinks {
+			if l.URL == value {
+				return &l.VerifiedAt
+			}
+		}
+	}
+	return nil
 }

@@ -17,7 +17,7 @@ const indexFile = "index.html"
 var sections = []string{
 	"", "blocked", "bookmarks", "channel", "cluster", "confirm", "filters", "followers", "following", "friends", "home", "jobs", "join",
 	"likes", "list", "lists", "login", "me", "mentions", "menu", "messages", "moderation", "muted", "notifications", "post", "public",
-	"reset", "scheduled", "search", "settings", "share", "tags", "user", "welcome",
+	"reset", "scheduled", "search", "settings", "share", "sso", "tags", "user", "welcome",
 }
 
 // IsView reports whether the page of the app is served at a path.

@@ -151,7 +151,7 @@ func (c *call) renderAccount(p person) *account {
 			if value == "" {
 				value = c.html(nil).Inline(f.Value, entitiesIn(f.Value, u.Origin))
 			}
-			a.Fields = append(a.Fields, profileField{Name: f.Name, Value: value})
+			a.Fields = append(a.Fields, profileField{Name: f.Name, Value: value, VerifiedAt: u.VerifiedAt(f.Value)})
 		}
 	}
 	return a

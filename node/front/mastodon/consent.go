@@ -51,7 +51,9 @@ type consentPage struct {
 	Hidden      map[string]string
 	Username    string
 	NeedsCode   bool
-	OffersLogin bool // the page has a script that offers the console's login instead of the password
+	OffersLogin bool // the page offers the console's login instead of the password
+	SignOn      social.SingleSignOn
+	Passkeys    any // the options for a second factor, if the account has passkeys
 
 	Code string
 }
@@ -100,7 +102,7 @@ func (f *Front) submitConsentForm(c *call) (any, error) {
 	}
 	page := c.consentForm(a)
 	if consent.Ticket != "" {
-		page.NeedsCode, page.Hidden["ticket"] = true, consent.Ticket
+		page.NeedsCode, page.Hidden["ticket"], page.Passkeys = true, consent.Ticket, consent.Passkeys.PublicKey
 		if c.param("code") == "" && social.KindOf(err) == social.Unauthenticated {
 			return nil, c.show(http.StatusOK, page)
 		}
@@ -138,6 +140,8 @@ func (c *call) consentForm(a oauth.Authorization) consentPage {
 	default:
 		page.Scheme = to.Scheme + ":"
 	}
+	settings, _ := c.f.Moderation.Settings(c.ctx) // without them, the page offers the password
+	page.SignOn = settings.SingleSignOn
 	l := c.locale()
 	for _, scope := range a.Scopes.List() {
 		page.Permissions = append(page.Permissions, l.Scope(social.Scope(scope)))
@@ -216,7 +220,7 @@ func (c *call) show(status int, page consentPage) error {
 	h.Add("Vary", "Accept-Language")
 	// Omit form-action, which browsers also apply to the redirect to the app.
 	policy := "default-src 'none'; img-src data:; style-src 'nonce-" + page.Nonce + "'; base-uri 'none'; frame-ancestors 'none'"
-	if page.OffersLogin {
+	if page.App != "" {
 		policy += "; script-src 'nonce-" + page.Nonce + "'; connect-src 'self'; require-trusted-types-for 'script'"
 	}
 	h.Set("Content-Security-Policy", policy)

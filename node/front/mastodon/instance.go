@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/mail"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,9 +27,9 @@ func (f *Front) instanceRoutes() {
 	f.handle("GET /api/v1/instance/rules", anyone, "", withCommunity(func(_ *call, about community) (any, error) { return about.rules(), nil }))
 	f.handle("GET /api/v1/instance/extended_description", anyone, "", withCommunity((*call).extendedDescription))
 	f.handle("GET /api/v1/instance/activity", anyone, "", f.activity)
-	for _, path := range []string{"instance/peers", "instance/domain_blocks", "peers/search"} { // these are not published
-		f.handle("GET /api/v1/"+path, anyone, "", func(*call) (any, error) { return none{}, nil })
-	}
+	f.handle("GET /api/v1/instance/peers", anyone, "", func(c *call) (any, error) { return f.Moderation.PublishedPeers(c.ctx) })
+	f.handle("GET /api/v1/peers/search", anyone, "", f.searchPeers)
+	f.handle("GET /api/v1/instance/domain_blocks", anyone, "", f.publishedBlocks)
 	f.handle("GET /api/v1/instance/languages", anyone, "", func(*call) (any, error) { return postLanguages(), nil })
 	f.handle("GET /api/v1/instance/translation_languages", anyone, "", func(*call) (any, error) { return struct{}{}, nil })
 	f.documentRoutes()
@@ -54,7 +55,7 @@ func withCommunity(serve func(*call, community) (any, error)) handler {
 			return nil, err
 		}
 		var form string
-		if settings.ProofOfWork {
+		if settings.ProofOfWork || settings.SingleSignOn.Only {
 			form = c.base + "/join"
 		}
 		return serve(c, community{about, settings.SignUp, nullable(form)})
@@ -90,7 +91,8 @@ type rule struct {
 func (a community) rules() []rule {
 	all := make([]rule, len(a.Rules))
 	for i, wording := range a.Rules {
-		all[i] = rule{ID: strconv.Itoa(i + 1), Text: wording}
+		all[i].ID = strconv.Itoa(i + 1)
+		all[i].Text, all[i].Hint, _ = strings.Cut(wording, social.RuleHint)
 	}
 	return all
 }
@@ -172,7 +174,7 @@ func (c *call) instanceV1(about community) (any, error) {
 		"email": about.email(site), "contact_account": contact, "thumbnail": c.thumbnail(about)["url"], "rules": about.rules(),
 		"registrations": about.open(), "approval_required": about.signUp == social.SignUpApproval, "invites_enabled": false,
 		"urls":          object{"streaming_api": c.streamingURL()},
-		"stats":         object{"user_count": totals.Users, "status_count": totals.Posts, "domain_count": 0},
+		"stats":         object{"user_count": totals.Users, "status_count": totals.Posts, "domain_count": c.f.Moderation.PeerCount(c.ctx)},
 		"configuration": c.f.limits(), "max_toot_chars": social.MaxText, // for apps that predate configuration
 	}, err
 }
@@ -209,4 +211,22 @@ func (f *Front) activity(c *call) (any, error) {
 		})
 	}
 	return weeks, nil
+}
+
+func (f *Front) searchPeers(c *call) (any, error) {
+	const most = 10
+	all, err := f.Moderation.PublishedPeers(c.ctx)
+	prefix := strings.ToLower(strings.TrimSpace(c.param("q")))
+	from, _ := slices.BinarySearch(all, prefix)
+	to, _ := slices.BinarySearch(all, prefix+"\xff")
+	return all[from:min(to, from+most)], err
+}
+
+func (f *Front) publishedBlocks(c *call) (any, error) {
+	blocks, err := f.Moderation.PublishedBlocks(c.ctx, c.who)
+	all := make([]object, len(blocks))
+	for i, b := range blocks {
+		all[i] = object{"domain": b.Domain, "digest": b.Digest, "severity": b.Action.Severity(), "comment": nullable(b.Comment)}
+	}
+	return all, err
 }

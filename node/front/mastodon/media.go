@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,6 +37,12 @@ type attachment struct {
 		Focus    *social.Focus `json:"focus,omitzero"`
 		Duration float64       `json:"duration,omitzero"` // where Tusky and the iOS app look for it
 	} `json:"meta"`
+}
+
+// unprocessed is an attachment that has no URL yet.
+type unprocessed struct {
+	attachment
+	URL *string `json:"url"`
 }
 
 type dimensions struct {
@@ -159,13 +166,14 @@ func (c *call) readMediaForm(handlers map[string]func(io.Reader) error) (change 
 	return change, err
 }
 
-// uploadMedia answers when the file is ready, so apps never have to poll for it.
+// uploadMedia answers when the file is stored. Apps have to poll only for a video that is being converted.
 func (f *Front) uploadMedia(c *call) (any, error) {
 	var m social.Media
 	change, err := c.readMediaForm(map[string]func(io.Reader) error{"file": func(file io.Reader) (err error) {
 		m, err = f.Publishing.Upload(c.ctx, c.who, file, c.param("description"))
 		return err
 	}})
+	mustPoll := m.Processing && strings.HasPrefix(c.Request.URL.Path, "/api/v2/")
 	if c.param("description") == m.Description { // it came before the file
 		change.Description = nil
 	}
@@ -176,11 +184,17 @@ func (f *Front) uploadMedia(c *call) (any, error) {
 	case change != social.MediaChange{}:
 		m, err = f.Media.Update(c.ctx, c.who, m.ID, change)
 	}
+	if err == nil && mustPoll {
+		c.reply(http.StatusAccepted, unprocessed{attachment: c.attachment(m)})
+	}
 	return c.attachment(m), err
 }
 
 func (f *Front) getMedia(c *call) (any, error) {
 	m, err := f.Media.Get(c.ctx, c.who, c.id())
+	if err == nil && m.Processing {
+		c.reply(http.StatusPartialContent, unprocessed{attachment: c.attachment(m)})
+	}
 	return c.attachment(m), err
 }
 

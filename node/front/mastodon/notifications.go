@@ -75,9 +75,9 @@ func (f *Front) notificationRoutes() {
 	f.handle("POST /api/v1/notifications/{id}/dismiss", member, "write:notifications", func(c *call) (any, error) {
 		return nil, c.dismissNotification(c.id())
 	})
-	f.handle("POST /api/v1/notifications/clear", member, "write:notifications", func(c *call) (any, error) {
-		return nil, f.Notifications.Clear(c.ctx, c.who, "")
-	})
+	for _, route := range []string{"POST /api/v1/notifications/clear", "POST /api/v2/notifications/clear"} {
+		f.handle(route, member, "write:notifications", func(c *call) (any, error) { return nil, f.Notifications.Clear(c.ctx, c.who, "") })
+	}
 	f.notificationGroupRoutes()
 	f.notificationPolicyRoutes()
 	f.notificationRequestRoutes()

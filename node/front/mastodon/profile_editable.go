@@ -87,7 +87,7 @@ func (c *call) ownPictureURL(picture string) *string {
 func rawFields(u social.User) (all []profileField) {
 	if u.Fields != nil {
 		for _, field := range *u.Fields {
-			all = append(all, profileField{Name: field.Name, Value: field.Value})
+			all = append(all, profileField{Name: field.Name, Value: field.Value, VerifiedAt: u.VerifiedAt(field.Value)})
 		}
 	}
 	return all

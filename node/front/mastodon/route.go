@@ -52,7 +52,7 @@ func (f *Front) handle(pattern string, need access, scope string, serve handler)
 // idempotent lists the beginnings of the routes that set a state, so that a repeat has no further effect.
 var idempotent = []string{
 	"POST /api/v1/statuses/{id}/", "PUT /api/v1/statuses/", "POST /api/v1/accounts/{id}/", "PATCH /api/v1/accounts/update_credentials",
-	"POST /api/v1/tags/", "POST /api/v1/markers", "POST /api/v1/conversations/", "POST /api/v1/notifications/clear",
+	"POST /api/v1/tags/", "POST /api/v1/markers", "POST /api/v1/conversations/", "POST /api/v1/notifications/clear", "POST /api/v2/notifications/clear",
 }
 
 var cors = gateway.CORS{

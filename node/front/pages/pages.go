@@ -105,6 +105,7 @@ func (f *Front) Serve(x *gateway.Exchange) {
 	if strings.HasSuffix(route.pattern, ".rss") { // a feed is the same for all who subscribe
 		v.Locale = locales.English()
 	}
+	v.isEmbed = strings.HasSuffix(route.pattern, embedSuffix)
 	var err error
 	switch {
 	case !slices.Contains(route.methods, x.Request.Method):

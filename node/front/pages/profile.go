@@ -95,7 +95,10 @@ type profile struct {
 	List    list
 }
 
-type field struct{ Name, Value []piece }
+type field struct {
+	Name, Value []piece
+	IsVerified  bool
+}
 
 type link struct {
 	Label, Path string
@@ -178,7 +181,7 @@ func (v *visit) fields(u social.User) (all []field) {
 				value[i].Rel = strings.TrimSpace("me " + value[i].Rel) // with which other sites verify a link back to the profile
 			}
 		}
-		all = append(all, field{v.withEmoji(f.Name, u.Origin), value})
+		all = append(all, field{v.withEmoji(f.Name, u.Origin), value, u.VerifiedAt(f.Value) != nil})
 	}
 	return all
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"grapevine/node/front/console"
+	"grapevine/services/social"
 )
 
 // accountRedirects are Mastodon's pages below an account that only the console has.
@@ -28,6 +29,7 @@ func redirectRoutes() []route {
 		{"/auth/sign_up", "/"},
 		{"/auth/password/{rest...}", "/reset"},
 		{"/auth/sign_out", "/settings/sessions"},
+		{social.ProviderCallback, "/sso{query}"},
 		{"/auth/{rest...}", "/settings/account"},
 		{"/invite/{code}", "/join#{code}"},
 		{"/settings/aliases", "/settings/move"},
@@ -79,6 +81,8 @@ func redirectRoutes() []route {
 		{"/accounts/{id}", "/user/{id}"},
 		{"/users/{name}", "/@{name}"},
 		{"/users/{name}/statuses/{id}", "/@{name}/{id}"},
+		{"/users/{name}/statuses/{id}/embed", "/@{name}/{id}/embed"},
+		{"/embed.js", staticPrefix + "embed.js"},
 
 		{"/about/more", "/about"},
 		{"/privacy", privacyPath},

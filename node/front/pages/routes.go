@@ -51,6 +51,9 @@ func routes() []route {
 		newRoute("/@{name}/tagged/{tag}", visitors, withTag(tab.page)),
 		newRoute("/@{name}"+followSuffix, visitors, followPage).withForm(),
 		newRoute("/@{name}/{id}", visitors, threadPage),
+		newRoute("/@{name}/{id}"+embedSuffix, visitors, embedPage),
+		newRoute(oEmbedPath, visitors, oEmbed),
+		newRoute(oEmbedPath+".json", visitors, oEmbed),
 		newRoute("/@{name}/{id}/history", visitors, historyPage),
 		newRoute("/@{name}/{id}"+replySuffix, visitors, replyPage).withForm(),
 		newRoute("/@{name}/{rest...}", visitors, func(*visit) error { return errNotFound }),
@@ -69,7 +72,7 @@ func routes() []route {
 // match returns the route of an escaped path, or nil, and the values of its wildcards. A trailing
 // slash is ignored.
 func (f *Front) match(path string) (*route, map[string]string) {
-	if strings.HasPrefix(path, "/v1/") || strings.HasPrefix(path, "/api/") { // most requests
+	if strings.HasPrefix(path, "/v1/") || strings.HasPrefix(path, "/api/") && !strings.HasPrefix(path, oEmbedPath) { // most requests
 		return nil, nil
 	}
 	segments := strings.Split(strings.TrimSuffix(strings.TrimPrefix(path, "/"), "/"), "/")

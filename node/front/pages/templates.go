@@ -25,6 +25,7 @@ type page struct {
 	Description string // for previews and search results
 	Path        string // canonical; empty for an error or a form
 	Feed        string // the path of its RSS feed, if any
+	HasEmbed    bool
 	Image       *image // for previews; nil means the community's
 	Published   time.Time
 	Origin      *social.Origin // of the remote account or post that the page is a copy of; it then has no preview
@@ -33,6 +34,7 @@ type page struct {
 	Community social.Community
 	Base      string
 	NoIndex   bool
+	IsEmbed   bool
 }
 
 // image is the picture of a preview.
@@ -61,7 +63,7 @@ func parseTemplates(l *locales.Locale) templates {
 		"iso":  func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
 	}).ParseFS(embedded, "templates/layout.html", "templates/parts.html", "templates/post.html", "templates/media.html"))
 	all := templates{}
-	for _, name := range []string{"about", "document", "error", "history", "interact", "profile", "tag", "thread"} {
+	for _, name := range []string{"about", "document", "embed", "error", "history", "interact", "profile", "tag", "thread"} {
 		all[name] = template.Must(template.Must(shared.Clone()).ParseFS(embedded, "templates/"+name+".html"))
 	}
 	return all

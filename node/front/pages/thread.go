@@ -63,7 +63,9 @@ func threadPage(v *visit) error {
 	if t.Next != "" {
 		content.More = focus.Path + "?offset=" + t.Next
 	}
-	return v.show("thread", v.pageOf(focus, content))
+	p := v.pageOf(focus, content)
+	p.HasEmbed = focus.Origin == nil
+	return v.show("thread", p)
 }
 
 // indent sets the depth of replies. One whose parent is on an earlier page says whom it answers.

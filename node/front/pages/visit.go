@@ -25,7 +25,7 @@ const (
 	// policy lets a page load its own files and the community's media, and nothing from other sites,
 	// which would learn who reads it.
 	policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; media-src 'self'; manifest-src 'self'; " +
-		"base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
+		"base-uri 'none'; require-trusted-types-for 'script'"
 
 	// communityWait is how long a page waits for the community's name.
 	communityWait = 2 * time.Second
@@ -44,6 +44,7 @@ type visit struct {
 	people  map[string]social.User // by id; see meet
 	noIndex bool                   // the reply has something that search engines must not index
 	partial bool                   // the reply lacks something that could not be read
+	isEmbed bool                   // other sites may frame it
 	hasForm bool                   // which leads to another server
 }
 
@@ -103,7 +104,7 @@ const htmlType = "text/html; charset=utf-8"
 
 // render executes a template of a page's file.
 func (v *visit) render(file, name string, p page) ([]byte, error) {
-	p.Base, p.NoIndex = v.base, v.noIndex
+	p.Base, p.NoIndex, p.IsEmbed = v.base, v.noIndex, v.isEmbed
 	var body bytes.Buffer
 	err := v.f.templates(v.Locale)[file].ExecuteTemplate(&body, name, p)
 	return body.Bytes(), err
@@ -117,7 +118,11 @@ func (v *visit) send(status int, contentType string, body []byte) error {
 		// Browsers apply form-action to the redirect too, and send the form's Origin only with a referrer.
 		formAction, referrer = "'self' https:", "same-origin"
 	}
-	h.Set("Content-Security-Policy", policy+"; form-action "+formAction)
+	framing := "; frame-ancestors 'none'"
+	if v.isEmbed {
+		framing = ""
+	}
+	h.Set("Content-Security-Policy", policy+framing+"; form-action "+formAction)
 	h.Set("Referrer-Policy", referrer)
 	if contentType == htmlType {
 		h.Set("Content-Language", v.Language)

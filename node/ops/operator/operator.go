@@ -81,6 +81,8 @@ type Config struct {
 	PublicURL string
 	// Loopback says that the API's own listener cannot be reached from other machines.
 	Loopback bool
+	// LacksFFmpeg is set if the node cannot convert videos.
+	LacksFFmpeg bool
 	// Settings names the settings in use that should be set on all nodes or on none.
 	Settings func() []string
 	// LostFiles returns the files with blocks that this node should have, and that no node has.

@@ -210,7 +210,7 @@ func (s *Service) report(ctx context.Context, flags byte) (report, error) {
 	r := report{
 		NodeReport: apitypes.NodeReport{
 			Health: &own, Load: &load, Rates: s.past.Latest(), Sees: health.Contacts(s.Members(ctx)), Rows: s.rows(),
-			Settings: &apitypes.NodeSettings{Common: s.cfg.Settings(), Admin: s.cfg.Admin, PublicURL: s.cfg.PublicURL, Loopback: s.cfg.Loopback},
+			Settings: &apitypes.NodeSettings{Common: s.cfg.Settings(), Admin: s.cfg.Admin, PublicURL: s.cfg.PublicURL, Loopback: s.cfg.Loopback, LacksFFmpeg: s.cfg.LacksFFmpeg},
 		},
 		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.completePartitions(),
 	}

@@ -55,7 +55,7 @@ func failure(err error) Failure {
 		do = postgresAdvice(server.Code, do)
 	case errors.As(err, new(*pgconn.ParseConfigError)):
 		do = howToName
-	case errors.As(err, new(net.Error)), errors.As(err, new(*pgconn.ConnectError)):
+	case errors.As(err, new(*net.OpError)), errors.As(err, new(*pgconn.ConnectError)):
 		do = "check that PostgreSQL is running and accepts connections" + resumeNote
 	}
 	return Failure{err, do, transient(err)}

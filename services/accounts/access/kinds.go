@@ -27,6 +27,8 @@ var kinds = []kind{
 	{name: social.AccessS3Key, family: schema.FamilyAccessKey, describe: accessKey},
 	{name: social.AccessWorkerToken, family: schema.FamilyWorkerToken, describe: workerToken},
 	{name: social.AccessScheduledPost, family: schema.FamilyJob, describe: scheduledPost},
+	{name: social.AccessPasskey, family: schema.FamilyPasskey, describe: passkey},
+	{name: social.AccessSingleSignOn, family: schema.FamilyIdentity, describe: identity},
 }
 
 // list selects an account's rows of the kind or, for jobs, their places in the queue.
@@ -82,4 +84,14 @@ func scheduledPost(k store.Key, row crdt.Row) (social.Access, error) {
 	}
 	p, err := schema.DecodePendingPost(j.ID, j.Payload)
 	return social.Access{Target: j.ID, Name: fmt.Sprintf("%.140s", p.Text), CreatedAt: j.CreatedAt}, err
+}
+
+func passkey(k store.Key, row crdt.Row) (social.Access, error) {
+	p, err := schema.DecodeDocument[schema.PasskeyRecord](row)
+	return social.Access{Target: schema.Other(k), Name: p.Name, CreatedAt: p.CreatedAt}, err
+}
+
+func identity(_ store.Key, row crdt.Row) (social.Access, error) {
+	link, _ := row.Last()
+	return social.Access{Name: string(link.Value), CreatedAt: link.Time.Time()}, nil
 }

@@ -67,6 +67,8 @@ type Consent struct {
 	Code string // for the app
 	// Ticket is set, along with an error, if the password was right but the second factor was not.
 	Ticket string
+	// Passkeys comes with Ticket if the account has any.
+	Passkeys social.WebAuthnOptions
 }
 
 // Consent logs in and records the account's consent to an authorization. It returns the same errors
@@ -80,7 +82,8 @@ func (s *Service) Consent(ctx context.Context, a Authorization, c Credentials) (
 		if e, ok := errors.AsType[*social.Error](err); ok && e.Kind == social.Unauthenticated && e.Field == "" {
 			return Consent{}, err // the password is no longer valid
 		}
-		return Consent{Ticket: s.seal("ticket", who, a)}, err
+		options, _ := s.cfg.Users.SecondFactorChallenge(ctx, who) // codes work without it
+		return Consent{Ticket: s.seal("ticket", who, a), Passkeys: options}, err
 	}
 	return s.consent(who, a), nil
 }

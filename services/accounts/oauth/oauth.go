@@ -23,6 +23,7 @@ import (
 type Users interface {
 	CheckPassword(ctx context.Context, name, password string) (social.Identity, error)
 	CheckCode(ctx context.Context, who social.Identity, code string) error
+	SecondFactorChallenge(ctx context.Context, who social.Identity) (social.WebAuthnOptions, error)
 	CheckLogInToken(ctx context.Context, token string) (social.Identity, error)
 	CreateForApp(ctx context.Context, n social.NewUser, address string) (social.Identity, error)
 	Grant(ctx context.Context, who social.Identity, app social.AuthorizedApp) (token string, err error)

@@ -12,13 +12,16 @@ import (
 
 // The changes of which an account's owner is told by email. The template has them as About.
 const (
-	alertPassword     = "password"
-	alertReset        = "reset"
-	alertResetCode    = "reset_code"
-	alertEmail        = "email"
-	alertEmailRemoved = "email_removed"
-	alertFactor       = "two_factor"
-	alertFactorOff    = "two_factor_off"
+	alertPassword       = "password"
+	alertReset          = "reset"
+	alertResetCode      = "reset_code"
+	alertEmail          = "email"
+	alertEmailRemoved   = "email_removed"
+	alertFactor         = "two_factor"
+	alertFactorOff      = "two_factor_off"
+	alertPasskey        = "passkey"
+	alertPasskeyRemoved = "passkey_removed"
+	alertLinked         = "single_sign_on"
 )
 
 // alertTimeout is the timeout for queueing an alert.

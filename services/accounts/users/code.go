@@ -96,8 +96,18 @@ func (s *Service) Security(ctx context.Context, who social.Identity, ref string)
 	if err != nil {
 		return social.Security{}, err
 	}
+	keys, err := s.passkeys(ctx, a)
+	if err != nil {
+		return social.Security{}, err
+	}
+	_, isLinked, err := s.links(ctx, a)
+	if err != nil {
+		return social.Security{}, err
+	}
 	codes, err := s.rows.Count(ctx, recoveryRows(who.User))
-	return social.Security{Email: a.Email, Unconfirmed: a.NewEmail, TwoFactor: a.Factor != "", RecoveryCodes: codes}, err
+	return social.Security{
+		Email: a.Email, Unconfirmed: a.NewEmail, TwoFactor: a.Factor != "", RecoveryCodes: codes, NoPassword: a.PHC == "", Passkeys: len(keys), SingleSignOn: isLinked,
+	}, err
 }
 
 // updateCredential changes fields of a user's credential, and further rows, on all reachable

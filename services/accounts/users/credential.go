@@ -89,7 +89,7 @@ func (s *Service) ownAccount(ctx context.Context, who social.Identity, ref strin
 // Forbidden, for the given field, if the password is wrong.
 func (s *Service) reauthenticate(ctx context.Context, who social.Identity, ref, field, password string) (account, error) {
 	a, err := s.ownAccount(ctx, who, ref)
-	if err != nil {
+	if err != nil || s.methodOf(a, password).replacesPassword() {
 		return a, err
 	}
 	ok, err := s.hasPassword(ctx, a, password)

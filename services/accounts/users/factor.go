@@ -75,19 +75,13 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 	if err != nil {
 		return nil, err
 	}
-	ms := slices.Concat(spent.Mutations, reset)
-	codes := make([]string, recoveryCodes)
-	for i := range codes {
-		r := strings.ToLower(rand.Text())
-		codes[i] = r[:4] + "-" + r[4:8] + "-" + r[8:12] + "-" + r[12:16]
-		ms = append(ms, store.Mutation{Key: schema.RecoveryCode(who.User, normalizeCode(codes[i])), Op: store.Put})
-	}
-	err = txn.RunSerial(ctx, who.User, func(tx context.Context) error {
-		ended, err := s.recoveryRemovals(tx, who.User)
-		if err != nil {
+	var codes []string
+	err = txn.RunSerial(ctx, who.User, func(tx context.Context) (err error) {
+		var ms []store.Mutation
+		if codes, ms, err = s.newRecoveryCodes(tx, who.User); err != nil {
 			return err
 		}
-		return s.updateCredential(tx, who.User, slices.Concat(ms, ended),
+		return s.updateCredential(tx, who.User, slices.Concat(spent.Mutations, reset, ms),
 			schema.Text(schema.FieldFactor, s.sealFactor(who.User, secret)), schema.Text(schema.FieldNewFactor, ""), schema.Time(schema.FieldFactorUsed, step))
 	})
 	if errors.Is(err, store.ErrExists) {
@@ -103,14 +97,18 @@ var errLostFactor = &social.Error{
 	Detail: "must be a recovery code, because the server can no longer check those of your authenticator app; if you have none, ask an admin to reset your account",
 }
 
-// DisableTwoFactor turns off two-factor login.
+// DisableTwoFactor removes the authenticator app. The recovery codes stay while there are passkeys.
 func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error {
 	a, err := s.reauthenticate(ctx, who, ref, "password", password)
 	if err != nil {
 		return err
 	}
 	err = txn.RunSerial(ctx, who.User, func(tx context.Context) error {
-		ms, err := s.recoveryRemovals(tx, who.User)
+		var ms []store.Mutation
+		keys, err := s.passkeys(tx, a)
+		if err == nil && len(keys) == 0 {
+			ms, err = s.recoveryRemovals(tx, who.User)
+		}
 		if err != nil {
 			return err
 		}
@@ -120,6 +118,18 @@ func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref
 		return err
 	}
 	return s.alert(ctx, a, alertFactorOff, err)
+}
+
+// newRecoveryCodes returns recovery codes, and the mutations that replace a user's with them.
+func (s *Service) newRecoveryCodes(ctx context.Context, user string) ([]string, []store.Mutation, error) {
+	ms, err := s.recoveryRemovals(ctx, user)
+	codes := make([]string, recoveryCodes)
+	for i := range codes {
+		r := strings.ToLower(rand.Text())
+		codes[i] = r[:4] + "-" + r[4:8] + "-" + r[8:12] + "-" + r[12:16]
+		ms = append(ms, store.Mutation{Key: schema.RecoveryCode(user, normalizeCode(codes[i])), Op: store.Put})
+	}
+	return codes, ms, err
 }
 
 // recoveryRows selects a user's recovery codes. Each side of a network split may have created a
@@ -154,10 +164,14 @@ func (s *Service) matchPeriod(secret, code string) (time.Time, bool) {
 // checkSecondFactor verifies and consumes a second-factor code, if the account needs one. The
 // caller has checked the password, so nobody without it can use up the owner's attempts.
 func (s *Service) checkSecondFactor(ctx context.Context, a account, code string) (err error) {
-	if a.Factor == "" {
-		return nil
-	}
-	if code == "" {
+	switch keys, err := s.passkeys(ctx, a); {
+	case err != nil, a.Factor == "" && len(keys) == 0:
+		return err
+	case s.methodOf(a, code).replacesCode():
+		return s.spend(ctx, a, "code "+code)
+	case code == "" && len(keys) > 0:
+		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is required: use a passkey in a browser, or enter a two-factor code or a recovery code"}
+	case code == "":
 		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is required: enter the code from your authenticator app, or a recovery code"}
 	}
 	reset, err := s.takeAttempt(ctx, a.user.ID, forLogIn)

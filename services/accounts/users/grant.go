@@ -34,6 +34,9 @@ var ErrGranted = errors.New("users: a token with this id was issued before")
 // tokens. The caller must then call CheckCode.
 func (s *Service) CheckPassword(ctx context.Context, name, password string) (social.Identity, error) {
 	a, err := s.checkLogin(ctx, name, password)
+	if err == nil {
+		err = s.spendPassword(ctx, a, password)
+	}
 	if err != nil {
 		return social.Identity{}, err
 	}

@@ -72,12 +72,30 @@ func ImportedCredentials(user string, credential crdt.Row, hash, address string)
 }
 
 // ImportedFactor returns the field that gives a credential the secret of an authenticator. An empty one closes
-// the account: no code matches, and only a recovery code or an admin's reset opens it.
+// the account: no code matches, and only a recovery code or a reset code from the staff opens it.
 func (s *Service) ImportedFactor(user, secret string) store.FieldValue {
 	if secret == "" {
 		return schema.Text(schema.FieldFactor, sealedFactor)
 	}
 	return schema.Text(schema.FieldFactor, s.sealFactor(user, secret))
+}
+
+var errNoPassword = social.Errorf(social.Unauthenticated, "this server has moved, and needs a new password; open the link that was sent to the account's email address")
+
+// mailPassword answers a wrong password. It sends a reset code to an account whose former server had the password checked elsewhere, until it has its own.
+func (s *Service) mailPassword(ctx context.Context, a account, entered string) error {
+	if !schema.IsSet(a.credential, schema.FieldMailPassword) || a.Email == "" || a.PHC != "" && !isBcrypt(a.PHC) {
+		return errWrongLogin
+	}
+	if s.limitShared(ctx, tooManyEmails, toMailbox(a.Email)) == nil {
+		if err := s.mail.SendReset(ctx, a.user.Name(), ""); err != nil {
+			return err
+		}
+	}
+	if name, _ := cutName(entered); name != a.user.Name() || s.membersOnly() { // who is a member is private then
+		return errWrongLogin
+	}
+	return errNoPassword
 }
 
 // ImportedGrant returns a token for the access that an account gave to an app, and the mutation that makes it valid.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"grapevine/services/platform/schema"
@@ -68,6 +69,7 @@ func (s *Service) update(ctx context.Context, user string, wanted social.UserPat
 		if err != nil {
 			return u, err
 		}
+		ms = append(ms, s.verification(social.User{ID: user, Fields: patch.Fields})...)
 		own := []store.Mutation{edit(user, patch)} // even without fields, so that the reply can say how many copies there are
 		if patch.Username != nil {
 			if u.DisplayName == u.Username && patch.DisplayName == nil {
@@ -82,6 +84,14 @@ func (s *Service) update(ctx context.Context, user string, wanted social.UserPat
 		}
 		return patched(u, patch), nil
 	})
+}
+
+// verification returns the mutation that has the links of a profile verified, if it has any.
+func (s *Service) verification(u social.User) []store.Mutation {
+	if s.publicURL == "" || len(u.Links()) == 0 {
+		return nil
+	}
+	return []store.Mutation{schema.Timer{At: s.now().Truncate(time.Hour), Kind: schema.LinksChanged, Subject: u.ID}.Put()} // so that repeats share a row
 }
 
 // edit returns the mutation for the fields of a patch, except the username.

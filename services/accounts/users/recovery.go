@@ -311,7 +311,17 @@ func (s *Service) Reset(ctx context.Context, code, password string) error {
 		return err
 	}
 	fields := append(s.endAccess(a, p), schema.Text(schema.FieldHash, phc))
+	if p == purposeStaffReset && a.Factor == sealedFactor { // see ImportedFactor
+		fields = append(fields, schema.Text(schema.FieldFactor, ""))
+	}
 	if p == purposeUnlock {
+		keys, err := s.passkeys(ctx, a)
+		if err != nil {
+			return err
+		}
+		for _, k := range keys {
+			w.Mutations = append(w.Mutations, store.Mutation{Key: k.Key, Op: store.Remove})
+		}
 		ended, err := s.recoveryRemovals(ctx, a.user.ID)
 		if err != nil {
 			return err

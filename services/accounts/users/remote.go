@@ -90,6 +90,9 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 	} else if old.Unindexed != u.Unindexed || old.Undiscoverable != u.Undiscoverable {
 		ms = append(ms, schema.ReachChanged(u.ID, schema.ReachSearch))
 	}
+	if !slices.Equal(old.Links(), u.Links()) {
+		ms = append(ms, s.verification(u)...)
+	}
 	alias := schema.Alias(u.ID, address)
 	if oldAddress != address {
 		ms = append(ms, store.Mutation{Key: alias, Op: store.Put}, store.Mutation{Key: schema.Alias(u.ID, oldAddress), Op: store.Remove})

@@ -62,13 +62,18 @@ func (s *Service) signUp(ctx context.Context, n social.NewUser) (social.Session,
 			return social.Session{}, err
 		}
 	}
-	phc, err := s.passwords.hash(ctx, n.Password)
-	if err != nil {
-		return social.Session{}, err
+	var phc string
+	slot, isExternal := social.SlotOf(n.External.ID) // see writeAccount
+	if !isExternal {
+		var err error
+		if phc, err = s.passwords.hash(ctx, n.Password); err != nil {
+			return social.Session{}, err
+		}
+		slot = social.RandomSlot()
 	}
 	now := s.now()
 	u := social.User{
-		ID: social.NewID(social.RandomSlot(), now), Username: n.Username,
+		ID: social.NewID(slot, now), Username: n.Username,
 		DisplayName: n.DisplayName, Bio: n.Bio, CreatedAt: now.UTC().Truncate(time.Millisecond),
 	}
 	claimed, err := s.claim(ctx, u.Username, u.ID, n.Key)
@@ -102,18 +107,20 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldDefaultLanguage, n.Language))
 	}
 	languages := social.Languages(n.Language).Then(social.RequestLanguages(ctx))
-	if n.Email != "" {
+	if n.External.EmailVerified {
+		ms[1].Fields = append(newAddressFields("", languages), schema.Text(schema.FieldEmail, n.Email))
+		ms = append(ms, store.Mutation{Key: schema.Address(u.ID, n.Email), Op: store.Put})
+	} else if n.Email != "" {
 		ms[1].Fields = newAddressFields(n.Email, languages)
 		ms = append(ms, store.Mutation{Key: schema.Address(u.ID, unconfirmed(n.Email)), Op: store.Put})
 	}
 	session, who := s.session(patched(u, social.UserPatch{}), "")
-	_, err := s.rows.Write(ctx, store.Write{Mutations: append([]store.Mutation{recorded(who, n.Device)}, ms...)})
-	if err != nil {
+	if err := s.writeAccount(ctx, u.ID, n.External, append([]store.Mutation{recorded(who, n.Device)}, ms...)); err != nil {
 		return session, s.releaseOnFailure(ctx, u.Username, claim, fmt.Errorf("write user %s: %w", u.ID, err))
 	}
 	// The account does not depend on the email: a member can ask for another code, and an applicant
 	// gets one with the approval.
-	if n.Email != "" && s.mail != nil && s.limitConfirmation(ctx, n.Email) == nil {
+	if n.Email != "" && !n.External.EmailVerified && s.mail != nil && s.limitConfirmation(ctx, n.Email) == nil {
 		_ = s.sendConfirmation(ctx, account{user: u, CredentialRecord: schema.CredentialRecord{PHC: phc, NewEmail: n.Email}}, languages)
 	}
 	return session, nil
@@ -140,27 +147,42 @@ func (s *Service) LogIn(ctx context.Context, username, password, code, device st
 	}
 	a, err := s.checkLogin(ctx, username, password)
 	if err == nil {
-		err = s.checkSecondFactor(ctx, a, code)
+		err = s.finishLogin(ctx, a, password, code)
 	}
 	if err != nil {
 		return social.Session{}, err
 	}
+	return s.startSession(ctx, a, device), nil
+}
+
+// finishLogin checks the second factor. Only then is a ticket spent, so that it outlasts a wrong code.
+func (s *Service) finishLogin(ctx context.Context, a account, password, code string) error {
+	if err := s.checkSecondFactor(ctx, a, code); err != nil {
+		return err
+	}
+	return s.spendPassword(ctx, a, password)
+}
+
+func (s *Service) startSession(ctx context.Context, a account, device string) social.Session {
 	session, who := s.session(a.user, a.Generation)
 	s.recordLogin(ctx, who, device)
-	return session, nil
+	return session
 }
 
 // checkLogin returns the account for a username or an e-mail address if the password is correct and
 // the account may log in.
 func (s *Service) checkLogin(ctx context.Context, name, password string) (account, error) {
 	a, err := s.identify(ctx, name, password)
+	if p := s.provider(ctx); err == nil && p.Only && a.method != byProvider {
+		err = social.Errorf(social.Forbidden, "single sign-on is the only way to log in here; log in with %s in a browser", p.Name)
+	}
 	if err == nil {
 		err = s.standingError(ctx, a)
 	}
 	if err == nil {
 		s.recordIP(ctx, a.user.ID)
 	}
-	if err == nil && isBcrypt(a.PHC) {
+	if err == nil && a.method == byPassword && isBcrypt(a.PHC) {
 		_ = s.rehash(ctx, a, password) // the next login retries
 	}
 	return a, err
@@ -174,6 +196,9 @@ func (s *Service) identify(ctx context.Context, name, password string) (a accoun
 			break
 		}
 	}
+	if errors.Is(err, errWrongLogin) {
+		err = s.mailPassword(ctx, a, name)
+	}
 	return a, err
 }
 
@@ -185,6 +210,10 @@ func (s *Service) verifyPassword(ctx context.Context, username, password string)
 	a, err := consistency.Confirm(ctx, func(ctx context.Context) (account, error) { return s.account(ctx, name) })
 	if err != nil && social.KindOf(err) != social.NotFound {
 		return a, err
+	}
+	if m := s.methodOf(a, password); m.replacesPassword() {
+		a.method = m
+		return a, nil
 	}
 	ok, err := s.guess(ctx, cmp.Or(a.user.ID, guessID("name", name)), password, a.PHC)
 	if err == nil && !ok {
@@ -203,6 +232,7 @@ type account struct {
 	languages social.Languages
 	schema.CredentialRecord
 	credential crdt.Row
+	method     method // by which verifyPassword has accepted it
 }
 
 // account returns the account that holds a name.

@@ -49,6 +49,8 @@ type Policy interface {
 	CheckAddress(ctx context.Context, address string) (social.Admission, error)
 	// IPDays returns for how many days the addresses of sign-ups and logins are kept.
 	IPDays(ctx context.Context) (int, error)
+	// Provider returns the community's provider of single sign-on.
+	Provider(ctx context.Context) schema.Provider
 	// StaffSeen notes that a moderator or an admin has made a request.
 	StaffSeen()
 	// Staff returns the ids of the accounts to notify of a sign-up.
@@ -75,6 +77,8 @@ type Config struct {
 	Policy Policy
 	// HasFederated reports whether other servers may know the community's accounts. Nil means that they do not.
 	HasFederated func(context.Context) bool
+	// PublicURL is the site for which passkeys work, and to which verified links lead back. Without it, passkeys work on localhost.
+	PublicURL string
 	// Mail is needed for e-mail addresses and resets.
 	Mail Mail
 	// CountGuess passes a guess to the GuessCounter that tracks its limits for the whole cluster.
@@ -104,6 +108,8 @@ type Service struct {
 	secrets    *secrets.Keyring
 	factors    secrets.Cipher
 	passwords  *hasher
+	ceremonies secrets.Envelope[ceremony]
+	publicURL  string
 	tokenKeys  *secrets.Keys[paseto.V4SymmetricKey]
 	tokens     memo.Table[claims] // by the hash of the token
 	profiles   *memo.Memo[*social.User]
@@ -144,6 +150,7 @@ func New(cfg Config) (*Service, error) {
 	s := &Service{
 		rows: cfg.Rows, now: cfg.Now, earliest: cfg.Earliest, ended: cfg.Ended, membersOnly: cfg.MembersOnly, hasFederated: cfg.HasFederated,
 		secrets: cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"),
+		ceremonies: secrets.NewEnvelope[ceremony](cfg.Secrets, "passkey challenges"), publicURL: cfg.PublicURL,
 		policy: cfg.Policy, mail: cfg.Mail, passwords: passwords, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}

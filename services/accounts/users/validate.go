@@ -42,7 +42,7 @@ func validateNew(n social.NewUser) error {
 	if err := validateName(n.Username); err != nil {
 		return err
 	}
-	if err := validatePassword("password", n.Password); err != nil {
+	if err := validatePassword("password", n.Password); err != nil && n.External.ID == "" {
 		return err
 	}
 	if err := txn.CheckKey(n.Key); err != nil {

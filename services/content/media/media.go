@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -40,14 +41,16 @@ type Config struct {
 	MaxPixels int
 	// Converter is the command for HEIC and AVIF: see pictures.New.
 	Converter []string
-	// FFmpeg is the path of ffmpeg. Without it, videos get no preview.
+	// FFmpeg is the path of ffmpeg. Without it, videos get no preview, and are not converted.
 	FFmpeg string
 	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error
 	// HasFederated reports whether other servers may have the community's posts. Nil means that they do not.
 	HasFederated func(context.Context) bool
-	// Now is the wall clock. Only HasFederated requires it.
+	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
+	// Log may be nil.
+	Log *slog.Logger
 	// Remote may be zero if there are no files of other servers.
 	Remote RemoteConfig
 }
@@ -72,6 +75,9 @@ type Service struct {
 func New(cfg Config) *Service {
 	if cfg.MaxBytes == 0 {
 		cfg.MaxBytes = 100 << 20
+	}
+	if cfg.Now == nil {
+		cfg.Now = time.Now
 	}
 	if cfg.MaxPixels == 0 {
 		cfg.MaxPixels = 50_000_000
@@ -102,6 +108,7 @@ func (s *Service) Types() []string {
 // Get returns one of the user's uploads.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.Media, error) {
 	m, err := s.own(ctx, who, id)
+	m.Processing = m.Conversion == schema.Converting && s.cfg.Now().Sub(social.TimeOf(id)) < processingShown
 	return m.Media, err
 }
 
@@ -193,6 +200,8 @@ type Content struct {
 	Size     int64
 	// Public is set if an anonymous visitor can find the content in a post or a profile.
 	Public bool
+	// WillChange is set while a video waits for its conversion.
+	WillChange bool
 }
 
 // Open opens the original or the preview without an access check, because the id is disclosed only
@@ -216,6 +225,8 @@ func (s *Service) openShown(ctx context.Context, id string, v version) (Content,
 	switch {
 	case hidden:
 		err = none(id)
+	case isConverted(m) && v != preview && v != video:
+		c, err = s.Inspect(ctx, m.Conversion, false)
 	case v == fitted:
 		c, err = s.openRendition(ctx, m)
 	case m.Source != "":
@@ -223,7 +234,7 @@ func (s *Service) openShown(ctx context.Context, id string, v version) (Content,
 	default:
 		c, err = s.open(ctx, m, v)
 	}
-	c.Public = public
+	c.Public, c.WillChange = public, m.Conversion == schema.Converting
 	return c, err
 }
 
@@ -277,6 +288,9 @@ func (s *Service) Duplicate(ctx context.Context, who social.Identity, id string)
 		return social.Media{}, err
 	}
 	copied, err := s.cfg.Files.Copy(ctx, id, schema.EncodeMedium(m)...)
+	if err == nil {
+		_, err = s.requestConversion(ctx, copied, m)
+	}
 	if err != nil {
 		return social.Media{}, fmt.Errorf("duplicate media %s: %w", id, err)
 	}

@@ -88,6 +88,12 @@ func (s *Service) Hashes(ctx context.Context, thorough bool, ids ...string) (all
 		if err != nil && social.KindOf(err) != social.NotFound {
 			return all, err
 		}
+		if isConverted(m) {
+			converted, err := s.Hashes(ctx, false, m.Conversion)
+			if all.Add(converted); err != nil {
+				return all, err
+			}
+		}
 		blocks, err := s.cfg.Files.Blocks(ctx, id)
 		if err != nil {
 			return all, err

@@ -42,6 +42,9 @@ func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected 
 	m.Type, m.Size, m.Width, m.Height = typeByTracks(kind, info), size, info.Width, info.Height
 	m.Duration = float64(info.Duration.Round(time.Millisecond).Milliseconds()) / 1000
 	m.Silent, m.FrameRate = info.Video && !info.Audio, info.FrameRate
+	if info.RareCodec && s.cfg.FFmpeg != "" {
+		m.Conversion = schema.Converting
+	}
 	preview := s.videoPreview(ctx, m, file)
 	m.BlurHash, m.PreviewType, m.PreviewSize = preview.BlurHash, preview.Type, int64(len(preview.Data))
 	content := recordings.Blank(io.NewSectionReader(file, 0, size), dataTracks)

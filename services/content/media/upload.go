@@ -169,5 +169,6 @@ func (s *Service) add(ctx context.Context, m schema.Medium, content io.Reader) (
 	if err != nil {
 		return social.Media{}, err
 	}
-	return schema.Shown(f.ID, m), nil
+	m.Processing, err = s.requestConversion(ctx, f.ID, m)
+	return schema.Shown(f.ID, m), err
 }

@@ -1,4 +1,4 @@
-// Package previews fetches the pages that posts link to, and stores their previews in the posts' rows.
+// Package previews fetches the pages that posts link to, and stores their previews in the posts' rows. It also verifies the links of profiles.
 //
 // Fan-out writes a request into the slot of the link. Outbound delivery runs the requests for a link
 // one at a time, on the leader of that slot: the first fetches the page, and the others find it in

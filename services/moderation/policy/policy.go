@@ -189,6 +189,7 @@ func (s *Service) settings(ctx context.Context) (social.Settings, error) {
 type unpublished struct {
 	domainsVersion string // it changes whenever a rule for a domain does
 	takeover       schema.Takeover
+	provider       schema.Provider
 	lists          []social.SignUpList // that have had a rule
 }
 
@@ -206,6 +207,9 @@ func (s *Service) readSettings(ctx context.Context) (all social.Settings, furthe
 				return all, further, err
 			}
 			all.HandleDomain = further.takeover.HandleDomain
+		case e.Key == schema.ProviderSetting():
+			_ = schema.DecodeDocumentInto(e.Row, &further.provider) // it is valid JSON
+			all.SingleSignOn = further.provider.SingleSignOn
 		case e.Key == schema.Setting(ownDomainSetting):
 			if all.FederationDomain, err = ownDomainOf(e.Row); err != nil {
 				return all, further, err

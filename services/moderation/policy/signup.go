@@ -48,6 +48,9 @@ func (s *Service) Admit(ctx context.Context, n social.NewUser) (social.Admission
 // checkSignUp decides on a sign-up, and returns its invitation if one applies.
 func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (a social.Admission, invite social.Invite, err error) {
 	settings, further, err := s.latestSettings(ctx)
+	if err == nil {
+		settings, err = forMethod(settings, n)
+	}
 	switch {
 	case s.Takeover(ctx).Copying: // the name may be one that has not been copied yet
 		return a, invite, social.ErrCopying
@@ -66,7 +69,7 @@ func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (a social.A
 		a, err = social.Admission{NeedsApproval: true, Why: "The rules for sign-ups could not be reached"}, nil
 	}
 	a.NeedsApproval = a.NeedsApproval || settings.SignUp == social.SignUpApproval && invite.Code == ""
-	if a.NeedsConfirmation = a.NeedsConfirmation || settings.RequireEmail; err == nil && a.NeedsConfirmation && n.Email == "" {
+	if a.NeedsConfirmation = (a.NeedsConfirmation || settings.RequireEmail) && !n.External.EmailVerified; err == nil && a.NeedsConfirmation && n.Email == "" {
 		err = errNoAddress
 	}
 	return a, invite, err

@@ -2,7 +2,9 @@ package schema
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"grapevine/crdt"
@@ -88,7 +90,7 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 			return social.User{}, fmt.Errorf("profile of user %s: %w", id, err)
 		}
 	}
-	if err := setProfileMarkup(&u, row); err != nil {
+	if err := errors.Join(setProfileMarkup(&u, row), setVerifiedLinks(&u, row)); err != nil {
 		return social.User{}, fmt.Errorf("profile of user %s: %w", id, err)
 	}
 	u.Locked, u.Unsearchable = IsSet(row, FieldLocked), IsSet(row, FieldUnsearchable)
@@ -109,6 +111,27 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 		u.Origin, err = decodeOrigin(row)
 	}
 	return u, err
+}
+
+// VerifiedLinks returns a FieldVerifiedLinks.
+func VerifiedLinks(links []social.VerifiedLink) store.FieldValue {
+	if len(links) == 0 {
+		return store.FieldValue{ID: FieldVerifiedLinks}
+	}
+	return store.FieldValue{ID: FieldVerifiedLinks, Value: Document(links)}
+}
+
+// setVerifiedLinks leaves out those that the profile no longer has.
+func setVerifiedLinks(u *social.User, row crdt.Row) error {
+	if !IsSet(row, FieldVerifiedLinks) {
+		return nil
+	}
+	var links []social.VerifiedLink
+	err := decodeOptional(row, FieldVerifiedLinks, &links)
+	if links = slices.DeleteFunc(links, func(l social.VerifiedLink) bool { return !slices.Contains(u.Links(), l.URL) }); len(links) > 0 {
+		u.VerifiedLinks = &links
+	}
+	return err
 }
 
 // InspectUser is DecodeUser with what only moderators and the account may know.
@@ -152,6 +175,7 @@ type CredentialRecord struct {
 
 	Email, NewEmail   string
 	Factor, NewFactor string
+	LastPasskey       string
 	FactorUsed        time.Time // the time step of the latest code that was accepted
 }
 
@@ -173,7 +197,7 @@ func DecodeCredential(row crdt.Row) (CredentialRecord, error) {
 	c := CredentialRecord{
 		Username: rec.Username, PHC: rec.PHC, Generation: Generation(row),
 		Email: TextOf(row, FieldEmail), NewEmail: TextOf(row, FieldNewEmail), Factor: TextOf(row, FieldFactor), NewFactor: TextOf(row, FieldNewFactor),
-		FactorUsed: TimeOf(row, FieldFactorUsed),
+		FactorUsed: TimeOf(row, FieldFactorUsed), LastPasskey: TextOf(row, FieldLastPasskey),
 	}
 	if f, ok := row.Field(FieldHash); ok {
 		c.PHC = string(f.Value)

@@ -34,8 +34,9 @@ var (
 	FieldDefaultLocalOnly   = field(Field{Number: 24, Name: "local-only by default", DecidesAccess: true, Feature: LocalOnlyDefault}, FamilyUser)
 	FieldReplyPolicy        = field(Field{Number: 25, Name: "default reply policy", DecidesAccess: true, Feature: MemberControls}, FamilyUser)
 	FieldHidesReplies       = field(Field{Number: 26, Name: "hides replies", DecidesAccess: true, Feature: MemberControls}, FamilyUser) // at some time
-	FieldFilters            = field(Field{Number: 30, Name: "has filters"}, FamilyUser)                                                 // the account has had filters or muted threads at some time
-	FieldExclusiveLists     = field(Field{Number: 37, Name: "has exclusive lists"}, FamilyUser)                                         // at some time
+	FieldVerifiedLinks      = field(Field{Number: 27, Name: "verified links", Feature: LinksAndVideos}, FamilyUser)
+	FieldFilters            = field(Field{Number: 30, Name: "has filters"}, FamilyUser)         // the account has had filters or muted threads at some time
+	FieldExclusiveLists     = field(Field{Number: 37, Name: "has exclusive lists"}, FamilyUser) // at some time
 	FieldDefaultQuotePolicy = field(Field{Number: 39, Name: "default quote policy", DecidesAccess: true}, FamilyUser)
 	FieldRepostsPrivately   = field(Field{Number: 40, Name: "has followers-only reposts"}, FamilyUser) // the account has made a followers-only repost at some time
 	FieldFiltersFollows     = field(Field{Number: 47, Name: "filters follows"}, FamilyUser)            // the account has hidden reposts or languages of a followee at some time
@@ -62,16 +63,18 @@ var (
 	FieldHash          = field(Field{Number: 2, Name: "password hash"}, FamilyCredential)
 	FieldGeneration    = field(Field{Number: 3, Name: "generation"}, FamilyCredential)
 	FieldEmail         = field(Field{Number: 5, Name: "email address"}, FamilyCredential)
-	FieldNewEmail      = field(Field{Number: 6, Name: "new email address"}, FamilyCredential)                           // not confirmed yet
-	FieldFactor        = field(Field{Number: 7, Name: "second factor"}, FamilyCredential)                               // the secret of an authenticator, encrypted
-	FieldNewFactor     = field(Field{Number: 8, Name: "new second factor"}, FamilyCredential)                           // not confirmed yet
-	FieldFactorUsed    = field(Field{Number: 9, Name: "last two-factor code", NoSync: true}, FamilyCredential)          // the time step of the latest code that was accepted
-	FieldReset         = field(Field{Number: 10, Name: "latest reset", Feature: ResetEndsAccess}, FamilyCredential)     // identifies the latest password reset: see IsAuthorized
-	FieldEmailChanged  = field(Field{Number: 11, Name: "address changed at", Feature: safeAdditions}, FamilyCredential) // when FieldEmail was confirmed, unless it is the address of the sign-up
-	FieldLastSettings  = field(Field{Number: 12, Name: "last settings", Feature: safeAdditions}, FamilyCredential)      // of a deleted account: see MemberRemoval
-	FieldContact       = field(Field{Number: 70, Name: "URI and inbox"}, FamilyCredential)                              // see Contact
-	FieldMailLanguages = field(Field{Number: 115, Name: "languages of email"}, FamilyCredential)                        // the social.Languages of the request that entered the address
-	FieldRestoring     = field(Field{Number: 121, Name: "being restored", NoSync: true}, FamilyCredential)              // while the account is being restored
+	FieldNewEmail      = field(Field{Number: 6, Name: "new email address"}, FamilyCredential)                                 // not confirmed yet
+	FieldFactor        = field(Field{Number: 7, Name: "second factor"}, FamilyCredential)                                     // the secret of an authenticator, encrypted
+	FieldNewFactor     = field(Field{Number: 8, Name: "new second factor"}, FamilyCredential)                                 // not confirmed yet
+	FieldFactorUsed    = field(Field{Number: 9, Name: "last two-factor code", NoSync: true}, FamilyCredential)                // the time step of the latest code that was accepted
+	FieldReset         = field(Field{Number: 10, Name: "latest reset", Feature: ResetEndsAccess}, FamilyCredential)           // identifies the latest password reset: see IsAuthorized
+	FieldEmailChanged  = field(Field{Number: 11, Name: "address changed at", Feature: safeAdditions}, FamilyCredential)       // when FieldEmail was confirmed, unless it is the address of the sign-up
+	FieldLastSettings  = field(Field{Number: 12, Name: "last settings", Feature: safeAdditions}, FamilyCredential)            // of a deleted account: see MemberRemoval
+	FieldLastPasskey   = field(Field{Number: 13, Name: "latest passkey", Feature: SignInMethods}, FamilyCredential)           // the id of the one that was added last, even if it was removed
+	FieldMailPassword  = field(Field{Number: 14, Name: "gets a password by email", Feature: SignInMethods}, FamilyCredential) // its former server had the password checked elsewhere
+	FieldContact       = field(Field{Number: 70, Name: "URI and inbox"}, FamilyCredential)                                    // see Contact
+	FieldMailLanguages = field(Field{Number: 115, Name: "languages of email"}, FamilyCredential)                              // the social.Languages of the request that entered the address
+	FieldRestoring     = field(Field{Number: 121, Name: "being restored", NoSync: true}, FamilyCredential)                    // while the account is being restored
 
 	FamilyDeparted = family(Kind{Number: 13, Name: "deleted account", Key: Parts{userID("user")},
 		Origin: from(FamilyCredential), Lifetime: never, Handler: everyOwner, Sync: removals})
@@ -134,6 +137,22 @@ var (
 	FamilyRecoveryCode = family(Kind{Number: 18, Name: "recovery codes", Key: Parts{userID("user"), label("code")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
 		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants})
+)
+
+// Logging in without a password.
+var (
+	FamilyPasskey = family(Kind{Number: 191, Name: "passkeys", Key: Parts{userID("user"), label("passkey")}, Feature: SignInMethods,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Essential: true,
+		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants})
+	FieldSignCount   = field(Field{Number: 1, Name: "signature counter", NoSync: true, Feature: SignInMethods}, FamilyPasskey)
+	FieldPasskeyUsed = field(Field{Number: 2, Name: "last used", NoSync: true, Feature: SignInMethods}, FamilyPasskey)
+
+	FamilyIdentity = family(Kind{Number: 192, Name: "links to single sign-on", Key: Parts{userID("user"), label("identity")}, Feature: SignInMethods,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
+		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants})
+
+	FamilyIdentified = family(Kind{Number: 193, Name: "accounts of the identity", Key: Parts{label("identity"), userID("user")}, Feature: SignInMethods,
+		Origin: reverseOf(FamilyIdentity), Lifetime: withAccount, Handler: leader, Private: true})
 )
 
 // OAuth apps, and the access that accounts gave them.

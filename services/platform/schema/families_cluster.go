@@ -44,7 +44,7 @@ var (
 
 // The fields that families of several files share.
 var (
-	FieldAuthorized = field(Field{Number: 116, Name: "authorized after", DecidesAccess: true, Feature: ResetEndsAccess}, FamilyCredential, FamilyAccessKey, FamilyWorkerToken, FamilyWebhook, FamilyJob) // the FieldReset under which the owner enabled the row or, on a credential, the email address
+	FieldAuthorized = field(Field{Number: 116, Name: "authorized after", DecidesAccess: true, Feature: ResetEndsAccess}, FamilyCredential, FamilyAccessKey, FamilyWorkerToken, FamilyWebhook, FamilyJob, FamilyPasskey, FamilyIdentity) // the FieldReset under which the owner enabled the row or, on a credential, the email address
 	FieldQuiet      = field(Field{Number: 120, Name: "not announced"},
 		FamilyUser, FamilyCredential, FamilyReach, FamilyFollowing, FamilyApplied, FamilyBlock, FamilyPost, FamilyAuthorPost, FamilyEdit, FamilyLiked, FamilyReposted, FamilyVote, FamilyPinned, FamilySignUpSent, FamilyReportSent) // marks a write that is announced to nobody: see Quietly
 	FieldPosition = field(Field{Number: 121, Name: "position on the former server"},

@@ -102,7 +102,7 @@ func NewLastState(user string, credential crdt.Row) (LastState, error) {
 	if f, saved := credential.Field(FieldLastSettings); saved && err == nil {
 		err = decoding.Unmarshal(f.Value, &s.Settings)
 	}
-	for field, value := range map[uint8]string{FieldHash: c.PHC, FieldFactor: c.Factor, FieldEmail: ResetAddress(credential)} {
+	for field, value := range map[uint8]string{FieldHash: c.PHC, FieldFactor: c.Factor + c.LastPasskey, FieldEmail: ResetAddress(credential)} {
 		s.Grants = append(s.Grants, digest(Credential(user), field, value))
 	}
 	return s, err
@@ -176,7 +176,7 @@ func (s LastState) has(grant uint32) bool {
 	return found
 }
 
-// HadCredential reports whether FieldHash, FieldFactor or FieldEmail is known to have had a value.
+// HadCredential reports whether FieldHash, FieldFactor or FieldEmail is known to have had a value. That of FieldFactor is followed by FieldLastPasskey.
 func (s LastState) HadCredential(user string, field uint8, value string) bool {
 	return s.has(digest(Credential(user), field, value))
 }

@@ -24,8 +24,13 @@ type Medium struct {
 	Copy        string // the name of that file in the cache
 	// Hashes has the IDs that the first blocks of the upload and of the original would have, separated by a space.
 	Hashes string `json:",omitempty"`
-	UsedBy string // the post that it is attached to, the account if it is a profile image, or the file if it is a thumbnail
+	// Conversion is the id of the file that is served in place of a video that browsers cannot play, or Converting.
+	Conversion string `json:",omitempty"`
+	UsedBy     string // the post that it is attached to, the account if it is a profile image, or the file if it is a thumbnail
 }
+
+// Converting is the Medium.Conversion of a video that waits for it.
+const Converting = "pending"
 
 // mediumVersion is the version of both records below.
 const mediumVersion = 1
@@ -95,7 +100,7 @@ type mediaDetails struct {
 	Source    string        `json:"source,omitzero"`
 }
 
-// Thumbnail is the key that attaches an image to video or audio. The image is deleted with this row.
+// Thumbnail is the key that attaches an image or a conversion to video or audio. That is deleted with this row.
 func Thumbnail(file, image string) store.Key { return pair(FamilyThumbnail, file, image) }
 
 // FocusField returns the field of a file's row with its focal point.
@@ -176,7 +181,7 @@ func DecodeMedium(file string, row crdt.Row) (m Medium, ok bool, err error) {
 			Duration: parseSeconds(TextOf(row, FieldDuration)), Focus: focus, Silent: play.Silent, FrameRate: play.FrameRate,
 		},
 		Owner: rec.Owner, PreviewType: rec.PreviewType, PreviewSize: rec.PreviewSize, VideoSize: play.VideoSize, UsedBy: TextOf(row, FieldUsedBy), Source: TextOf(row, FieldSource),
-		Hashes: TextOf(row, FieldHashes),
+		Hashes: TextOf(row, FieldHashes), Conversion: TextOf(row, FieldConversion),
 	}
 	if m.Media, m.Copy = Shown(file, m), TextOf(row, FieldCopy); m.Source != "" {
 		m.Copy = cmp.Or(m.Copy, file)

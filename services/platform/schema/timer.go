@@ -17,6 +17,8 @@ const (
 	ActionEnds       TimerKind = "end"          // the action
 	DigestDue        TimerKind = "digest"       // the moderator
 	ConfirmationEnds TimerKind = "confirmation" // the account
+	LinksChanged     TimerKind = "links"        // the account
+	VideoUploaded    TimerKind = "video"        // the file
 	OldPostsDue      TimerKind = "old posts"    // the account
 )
 

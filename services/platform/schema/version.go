@@ -45,6 +45,9 @@ var (
 	ModerationTools    = feature(Feature{Name: "purges, rules for sign-ups, actions with an end, disable and sensitive, and removing other things than posts", Version: 5})
 	MemberControls     = feature(Feature{Name: "reply policies, hidden replies and automatic deletion", Version: 5})
 	CaseRecords        = feature(Feature{Name: "evidence for appeals, mailbox blocks by suspension, and email and events for staff", Version: 5, Before: omitted})
+	SignInMethods      = feature(Feature{Name: "passkeys, single sign-on, and requiring a second factor of staff", Version: 5})
+	PublishedServers   = feature(Feature{Name: "publishing the known servers and the blocked domains", Version: 5})
+	LinksAndVideos     = feature(Feature{Name: "verifying links in profiles, and converting videos", Version: 5, Before: omitted})
 	LateMentions       = feature(Feature{Name: "mentions of names that were unreachable", Version: 5, Before: omitted})
 
 	safeAdditions = Feature{Version: 5, Before: written}
@@ -81,6 +84,10 @@ func SettingFeature(name string) Feature {
 		return RestrictModerators
 	case "require_email", "proof_of_work", "ip_days", "approval_when_unattended":
 		return ModerationTools
+	case "require_staff_two_factor", providerSetting:
+		return SignInMethods
+	case "publish_peers", "publish_blocks", "publish_block_reasons":
+		return PublishedServers
 	}
 	return Feature{}
 }

@@ -10,6 +10,7 @@ import (
 	"iter"
 	"log/slog"
 	"maps"
+	"sync"
 	"time"
 
 	"grapevine/services/platform/schema"
@@ -27,7 +28,7 @@ const (
 // Handler does the work of a timer. After an error it is called again, unless that is NotFound: then the subject is gone.
 type Handler func(context.Context, schema.Timer) error
 
-// Runner runs the timers of the partitions that a node leads. All fields are required.
+// Runner runs the timers of the partitions that a node leads. All fields but Slow are required.
 type Runner struct {
 	Rows store.Rows
 	// Held reads this node's rows of an indexed family.
@@ -35,29 +36,85 @@ type Runner struct {
 	Leads    func(store.Slot) bool
 	Now      func() time.Time
 	Handlers map[schema.TimerKind]Handler
+	Slow     map[schema.TimerKind]Slow
 	Log      *slog.Logger
+}
+
+// Slow says that the handler of a kind runs beside the others, so that they need not wait for it.
+type Slow struct {
+	Timeout time.Duration
+	AtOnce  int
 }
 
 // Run works until ctx ends.
 func (r Runner) Run(ctx context.Context) {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
-	for failed := map[store.Key]time.Time{}; ; {
+	var slow sync.WaitGroup
+	defer slow.Wait()
+	running := activity{began: map[store.Key]schema.TimerKind{}, failed: map[store.Key]time.Time{}}
+	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
 		}
-		maps.DeleteFunc(failed, func(_ store.Key, at time.Time) bool { return time.Since(at) > retryAfter })
+		running.allowRetries()
 		for e := range r.due(ctx, r.Now()) {
-			if _, waits := failed[e.Key]; waits || !r.Leads(e.Key.Slot) {
+			if !r.Leads(e.Key.Slot) {
 				continue
 			}
-			if err := r.fire(ctx, e); err != nil {
-				failed[e.Key] = time.Now()
-				r.Log.Debug("a timer failed; will retry", "timer", e.Key.Sort, "error", err)
+			t, _ := schema.DecodeDocument[schema.Timer](e.Row) // a malformed one has no handler
+			run := func() {
+				err := r.fire(ctx, e, t)
+				if running.end(e.Key, err); err != nil {
+					r.Log.Debug("a timer failed; will retry", "timer", e.Key.Sort, "error", err)
+				}
+			}
+			switch most := r.Slow[t.Kind].AtOnce; {
+			case !running.begin(e.Key, t.Kind, max(most, 1)):
+			case most > 0:
+				slow.Go(run)
+			default:
+				run()
 			}
 		}
+	}
+}
+
+// activity has the timers that must not start now.
+type activity struct {
+	mu     sync.Mutex
+	began  map[store.Key]schema.TimerKind
+	failed map[store.Key]time.Time
+}
+
+func (a *activity) allowRetries() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	maps.DeleteFunc(a.failed, func(_ store.Key, at time.Time) bool { return time.Since(at) > retryAfter })
+}
+
+func (a *activity) begin(timer store.Key, kind schema.TimerKind, most int) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, other := range a.began {
+		if other == kind {
+			most--
+		}
+	}
+	if most <= 0 || a.began[timer] != "" || !a.failed[timer].IsZero() {
+		return false
+	}
+	a.began[timer] = kind
+	return true
+}
+
+func (a *activity) end(timer store.Key, err error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if delete(a.began, timer); err != nil {
+		a.failed[timer] = time.Now()
 	}
 }
 
@@ -78,13 +135,12 @@ func (r Runner) due(ctx context.Context, now time.Time) iter.Seq[store.Entry] {
 	}
 }
 
-func (r Runner) fire(ctx context.Context, e store.Entry) error {
-	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{}), timeout)
+func (r Runner) fire(ctx context.Context, e store.Entry, t schema.Timer) error {
+	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{}), cmp.Or(r.Slow[t.Kind].Timeout, timeout))
 	defer cancel()
-	t, err := schema.DecodeDocument[schema.Timer](e.Row)
 	handle := r.Handlers[t.Kind]
 	if handle == nil {
-		return cmp.Or(err, fmt.Errorf("unknown kind %q", t.Kind))
+		return fmt.Errorf("unknown kind %q", t.Kind)
 	}
 	if restoring, err := r.isRestoring(ctx, e); err != nil || restoring {
 		return cmp.Or(err, errors.New("its subject may still be in the backup"))
@@ -92,7 +148,7 @@ func (r Runner) fire(ctx context.Context, e store.Entry) error {
 	if err := handle(ctx, t); err != nil && social.KindOf(err) != social.NotFound {
 		return err
 	}
-	_, err = r.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.RemoveAsRead(e.Key, e.Row)}})
+	_, err := r.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.RemoveAsRead(e.Key, e.Row)}})
 	return err
 }
 

@@ -37,7 +37,7 @@ func (now state) closeCredential(saved crdt.Row, name string, run *progress) (fi
 	c, _ := schema.DecodeCredential(saved) // a malformed one matches nothing
 	had := func(field uint8, value string) bool { return now.last.HadCredential(now.id, field, value) }
 	fields = []store.FieldValue{schema.Text(schema.FieldNewFactor, "")}
-	if had(schema.FieldFactor, "") {
+	if had(schema.FieldFactor, c.LastPasskey) {
 		c.Factor, fields = "", append(fields, schema.Text(schema.FieldFactor, ""))
 	}
 	if !had(schema.FieldEmail, c.Email) {
@@ -45,7 +45,7 @@ func (now state) closeCredential(saved crdt.Row, name string, run *progress) (fi
 			run.Notes = append(run.Notes, noteAddress)
 		}
 	}
-	hadFactor := had(schema.FieldFactor, c.Factor)
+	hadFactor := had(schema.FieldFactor, c.Factor+c.LastPasskey)
 	if hadFactor && had(schema.FieldHash, c.PHC) {
 		return fields, true
 	}
@@ -53,7 +53,7 @@ func (now state) closeCredential(saved crdt.Row, name string, run *progress) (fi
 	flag := ""
 	if hadFactor { // otherwise a mailed code would be a way around the factor that is lost
 		fields = append(fields, schema.Text(schema.FieldAuthorized, run.Run))
-	} else if c.Factor != "" {
+	} else if c.Factor+c.LastPasskey != "" {
 		flag = " --two-factor"
 	}
 	run.Notes = append(run.Notes, fmt.Sprintf(notePassword, name, flag))
@@ -137,6 +137,8 @@ func (a account) close(ctx context.Context, e store.Entry) (_ []store.Entry, not
 		if stays, err := a.mayStayPublic(ctx, e); !stays {
 			return with(schema.Flag(schema.FieldObjectPublic, false)), notePrivate, err
 		}
+	case f == schema.FamilyPasskey && !a.last.Had(e.Key) && !a.last.Lacked(e.Key): // without it, the password would be enough
+		return with(schema.Text(schema.FieldAuthorized, "never")), "", nil
 	case a.last.Lacked(e.Key):
 		return nil, "", nil
 	case f == schema.FamilyWebhook, f == schema.FamilyJob:

@@ -14,6 +14,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"grapevine/services/accounts/oauth"
+	"grapevine/services/accounts/sso"
 	"grapevine/services/accounts/users"
 	"grapevine/services/federation"
 	"grapevine/services/feeds/push"
@@ -37,6 +38,7 @@ type Service struct {
 	Files      *files.Service
 	Users      *users.Service
 	OAuth      *oauth.Service
+	SignOn     *sso.Service
 	Push       *push.Service
 	Federation *federation.Service
 	Policy     *policy.Service

@@ -14,7 +14,8 @@
     }
   };
   const isMember = Boolean(stored('token'));
-  if (isMember && view) return location.replace(`/#${view}`);
+  const isEmbed = /^\/@[^/]+\/\w+\/embed$/.test(path);
+  if (isMember && view && !isEmbed) return location.replace(`/#${view}`);
   if (stored('theme')) document.documentElement.dataset.theme = stored('theme');
 
   /** Shows times in the reader's time zone, in the page's language and the reader's region. */
@@ -44,7 +45,20 @@
     for (const video of document.querySelectorAll('video[loop]')) observer.observe(video);
   }
 
+  /** Answers the page around an embedded post, which asks as Mastodon's script does. */
+  function reportHeight() {
+    let id;
+    const report = () => id !== undefined && parent.postMessage({ type: 'setHeight', id, height: Math.ceil(document.body.getBoundingClientRect().height) }, '*');
+    new ResizeObserver(report).observe(document.body);
+    addEventListener('message', ({ data, source }) => {
+      if (source !== parent || parent === window || data?.type !== 'setHeight') return;
+      id = data.id;
+      report();
+    });
+  }
+
   addEventListener('DOMContentLoaded', () => {
+    if (isEmbed) reportHeight();
     for (const link of document.querySelectorAll('[data-login]')) {
       if (isMember && link.dataset.home) Object.assign(link, { href: '/home', textContent: link.dataset.home });
       else if (view) link.href += view;

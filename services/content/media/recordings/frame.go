@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os/exec"
-	"strconv"
 	"time"
 )
 
@@ -26,11 +24,8 @@ func Frame(ctx context.Context, ffmpeg, kind, path string, width, height, maxPix
 	}
 	ctx, cancel := context.WithTimeout(ctx, frameTime)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, ffmpeg, "-nostdin", "-v", "quiet", "-max_alloc", "268435456",
-		"-protocol_whitelist", "file", "-f", container, "-threads", "1", "-max_pixels", strconv.Itoa(maxPixels), "-i", "file:"+path,
-		"-map", "0:v:0", "-frames:v", "1", "-filter_threads", "1", "-vf", fmt.Sprintf("scale=%d:%d,setsar=1", width, height),
-		"-threads", "1", "-pix_fmt", "rgb24", "-c:v", "png", "-compression_level", "1", "-f", "image2pipe", "pipe:1")
-	cmd.Env = []string{} // the node's environment contains secrets
+	cmd := command(ctx, ffmpeg, container, path, maxPixels, "-map", "0:v:0", "-frames:v", "1", "-vf", fmt.Sprintf("scale=%d:%d,setsar=1", width, height),
+		"-pix_fmt", "rgb24", "-c:v", "png", "-compression_level", "1", "-f", "image2pipe", "pipe:1")
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"math"
 	"math/bits"
+	"slices"
 )
 
 func isMP4(kind string) bool {
@@ -122,6 +123,8 @@ func (s *source) probeMP4() (info Info) {
 			info.Audio = true
 		case s.has(handler, "vide") && !info.Video:
 			video = t
+			codec := s.bytes(s.child(trak, "mdia", "minf", "stbl", "stsd").from+12, 4)
+			info.RareCodec = slices.Contains(rareCodecs, string(codec))
 			matrix := id + 8 + size + 16
 			info.Video, info.Width, info.Height = true, int(s.big(matrix+36, 2)), int(s.big(matrix+40, 2))
 			if s.big(matrix, 4) == 0 && s.big(matrix+4, 4) != 0 { // a quarter turn

@@ -12,6 +12,7 @@ import (
 type Info struct {
 	Video, Audio  bool
 	Unplayable    bool // it has a Matroska track that browsers cannot play
+	RareCodec     bool // it is MP4 with video that some browsers cannot decode, such as HEVC
 	Width, Height int  // as displayed: rotated, and with square pixels
 	Duration      time.Duration
 	FrameRate     float64 // the average, in frames a second

@@ -6,7 +6,7 @@ import { claimDrafts, clearDrafts } from './drafts';
 import { endSession, seen, token, viewer } from './session';
 import type { Schemas, User } from './types';
 
-function begin(newToken: string, user: User) {
+export function begin(newToken: string, user: User) {
   claimDrafts(user.id);
   batch(() => {
     token.value = newToken;

@@ -22,7 +22,7 @@ async function read() {
 }
 
 async function describe({ name = '', description = '', rules = '', contact = '', contact_user: user = '' }: Values) {
-  const lines = rules.split('\n').map((rule) => rule.trim());
+  const lines = rules.split(/\n(?!>)/).map((rule) => rule.trim().replaceAll(/\s*\n>\s*/g, '\n\n'));
   const body = { name, description, contact, contact_user: user.trim().replace(/^@?(?=.)/, '@'), rules: lines.filter(Boolean) };
   await api.patch('/v1/community', { body });
 }
@@ -55,7 +55,8 @@ export function CommunityDetails() {
                 <TextArea
                   label={t('Rules, one per line')}
                   name="rules"
-                  defaultValue={details.rules.join('\n')}
+                  defaultValue={details.rules.map((rule) => rule.replaceAll(/\n+/g, '\n> ')).join('\n')}
+help={t('A line that begins with > explains the rule above it.')}
                   help={t('Shown at sign-up and on the About page.')}
                 />
                 <div class="side-by-side">

@@ -14,11 +14,19 @@ const publicHost = () => new URL(document.querySelector<HTMLLinkElement>('link[r
 
 function Mode({ settings, save }: { settings: Settings; save: SaveSettings }) {
   const modes = { off: t('No other servers'), open: t('All but suspended servers'), 'allow-list': t('Only allowed servers') };
+  const audiences = { nobody: t('No one'), members: t('Members only'), everyone: t('Anyone') };
   const domain = settings.federation_domain;
   async function submit(values: Values) {
     const federation = chosen(modes, values.federation);
     async function apply() {
-      await save({ federation, remote_days: Number(values.remote_days), signed_fetches: Boolean(values.signed_fetches) });
+      await save({
+        federation,
+        remote_days: Number(values.remote_days),
+        signed_fetches: Boolean(values.signed_fetches),
+        publish_peers: Boolean(values.publish_peers),
+        publish_blocks: chosen(audiences, values.publish_blocks),
+        publish_block_reasons: chosen(audiences, values.publish_block_reasons),
+      });
       say(t('Changes saved'));
     }
     if (domain || federation === 'off') return apply();
@@ -56,6 +64,19 @@ function Mode({ settings, save }: { settings: Settings; save: SaveSettings }) {
         label={t('Require signed requests, so that suspended servers cannot fetch posts')}
         name="signed_fetches"
         defaultChecked={settings.signed_fetches}
+      />
+      <Check label={t('Publish the list of known servers')} name="publish_peers" defaultChecked={settings.publish_peers} />
+      <Select
+        label={t('Who can see the blocked domains')}
+        name="publish_blocks"
+        options={audiences}
+        defaultValue={settings.publish_blocks}
+      />
+      <Select
+        label={t('Who can see their public comments')}
+        name="publish_block_reasons"
+        options={audiences}
+        defaultValue={settings.publish_block_reasons}
       />
       <Submit>{t('Save changes')}</Submit>
     </Form>

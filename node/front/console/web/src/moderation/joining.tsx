@@ -33,6 +33,7 @@ function Rules({ settings, save }: { settings: Settings; save: SaveSettings }) {
       require_email: Boolean(values.require_email),
       proof_of_work: Boolean(values.proof_of_work),
       approval_when_unattended: Boolean(values.approval_when_unattended),
+      require_staff_two_factor: Boolean(values.require_staff_two_factor),
       ip_days: Number(values.ip_days),
       newcomer_days: Number(values.newcomer_days),
       newcomer_posts: Number(values.newcomer_posts),
@@ -104,6 +105,11 @@ function Rules({ settings, save }: { settings: Settings; save: SaveSettings }) {
         name="restrict_moderators"
         options={{ false: t('Moderators and admins'), true: t('Only admins') }}
         defaultValue={String(settings.restrict_moderators)}
+      />
+      <Check
+        name="require_staff_two_factor"
+        label={t('Require a second factor of moderators and admins')}
+        defaultChecked={settings.require_staff_two_factor}
       />
     </Editor>
   );

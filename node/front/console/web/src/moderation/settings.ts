@@ -18,6 +18,11 @@ const defaults = {
   require_email: false,
   proof_of_work: false,
   ip_days: 0,
+  require_staff_two_factor: false,
+  single_sign_on: {},
+  publish_peers: false,
+  publish_blocks: 'nobody',
+  publish_block_reasons: 'nobody',
   approval_when_unattended: false,
 } as const;
 

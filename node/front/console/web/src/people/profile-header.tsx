@@ -115,13 +115,13 @@ function Notices({ user, r }: { user: User; r?: Relation }) {
   );
 }
 
-const Fields = ({ user: { fields = [], fields_html: html, origin } }: { user: User }) =>
+const Fields = ({ user: { fields = [], fields_html: html, verified_links: verified, origin } }: { user: User }) =>
   fields.length > 0 ? (
     <dl class="fields">
       {fields.map(({ name, value }, i) => (
         <div key={`${name} ${value}`}>
           <dt dir="auto">{emojify(name, origin)}</dt>
-          <dd dir="auto">{html?.[i] ? formatted(html[i], origin) : rich(value, undefined, origin)}</dd>
+          <dd dir="auto">{html?.[i] ? formatted(html[i], origin) : rich(value, undefined, origin)}{' '}{verified?.some(({ url }) => url === value) && <span class="pill">✓ {t('Verified')}</span>}</dd>
         </div>
       ))}
     </dl>

@@ -14,6 +14,8 @@ type Access = Schemas['Access'];
 const kindOf = ({ kind, target: id = '', queue = '' }: Access): { label: string; remove?: () => Promise<unknown> } =>
   ({
     email: { label: t('Gets reset codes') },
+    passkey: { label: t('Passkeys and security keys') },
+    single_sign_on: { label: t('Single sign-on') },
     webhook: { label: t('Webhook'), remove: () => api.delete('/v1/webhooks/{id}', { id }) },
     access_key: { label: t('Access key'), remove: () => api.delete('/v1/users/{user}/keys/{access_key}', { user: 'me', access_key: id }) },
     worker_token: { label: t('Worker token'), remove: () => api.delete('/v1/queues/{queue}/tokens/{id}', { queue, id }) },

@@ -10,7 +10,8 @@ import { Form, Input, Submit, type Values } from '../ui/form';
 import { Await } from '../ui/page';
 import { Person } from '../ui/user';
 import { remember, useOwnAccount } from './own';
-import { Group, PasswordProof, Row } from './parts';
+import { Group, Row } from './parts';
+import { PasswordProof } from './proof';
 
 interface Props {
   user: User;

@@ -3,7 +3,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { t } from '../core/i18n';
-import { Input } from '../ui/form';
 import { Icon, type IconName } from '../ui/icon';
 import { say, sayError } from '../ui/toast';
 
@@ -99,8 +98,3 @@ export function useSetting<T>(stored: T, save: (value: T) => Promise<unknown>) {
   }
   return [chosen ?? stored, change] as const;
 }
-
-/** Asks for the password before a change that a stranger at an unlocked device must not make. */
-export const PasswordProof = ({ label = t('Your password') }: { label?: string }) => (
-  <Input label={label} name="password" type="password" autocomplete="current-password" required />
-);

@@ -2,17 +2,20 @@
 
 import { api } from '../core/api';
 import { fill, plural, t } from '../core/i18n';
-import { useLoad } from '../core/load';
 import { logIn } from '../core/login';
 import { endSession, viewer } from '../core/session';
 import type { Schemas } from '../core/types';
+import { community } from '../store/community';
 import { Button } from '../ui/button';
 import { Secret } from '../ui/clipboard';
 import { ask, openDialog } from '../ui/dialog';
 import { Form, Input, Submit, type Values } from '../ui/form';
 import { Await } from '../ui/page';
 import { say } from '../ui/toast';
-import { Group, PasswordProof, Row } from './parts';
+import { proof, signOn } from '../welcome/tickets';
+import { Group, Row } from './parts';
+import { Passkeys } from './passkeys';
+import { PasswordProof, useSecurity, withPassword } from './proof';
 
 type Done = () => Promise<void>;
 
@@ -63,9 +66,6 @@ const askForCode = ({ qr, secret, uri }: Schemas['Enrolment'], done: Done) =>
     </>,
   );
 
-const withPassword = (verb: string, act: (body: Schemas['Proof']) => Promise<unknown>) =>
-  ask({ title: t('Confirm your password'), verb }, ({ password = '' }) => act({ password }), <PasswordProof />);
-
 const enableTwoFactor = (done: Done) =>
   withPassword(t('Continue'), async (body) => askForCode(await api.post('/v1/users/{user}/two-factor', { user: 'me', body }), done));
 
@@ -76,6 +76,8 @@ const disableTwoFactor = (done: Done) =>
 
 function Protections({ security, reload }: { security: Schemas['Security']; reload: Done }) {
   const { email, unconfirmed_email: unconfirmed, two_factor: isOn, recovery_codes: codes } = security;
+  const provider = community.value.settings.single_sign_on;
+  const unlink = () => withPassword(t('Unlink'), (body) => api.post('/v1/users/{user}/sso/unlink', { user: 'me', body }).then(reload));
   const address = (
     <>
       {email ? <bdi>{email}</bdi> : t('Not set. Without one, only a moderator can reset your password.')}
@@ -101,6 +103,20 @@ function Protections({ security, reload }: { security: Schemas['Security']; relo
           {isOn ? t('Disable') : t('Set up')}
         </Button>
       </Row>
+      {provider && (
+        <Row title={<strong>{t('Single sign-on')}</strong>} detail={security.single_sign_on ? provider.name : t('Off')}>
+          {!security.single_sign_on && (
+            <Button id="link" onClick={() => signOn('login')}>
+              {t('Set up')}
+            </Button>
+          )}
+          {security.single_sign_on && !provider.only && (
+            <Button id="unlink" onClick={unlink}>
+              {t('Unlink')}
+            </Button>
+          )}
+        </Row>
+      )}
     </ul>
   );
 }
@@ -109,6 +125,7 @@ function PasswordForm() {
   const username = viewer.value?.username ?? '';
   async function change({ current_password = '', new_password = '' }: Values, form: HTMLFormElement) {
     await api.put('/v1/users/{user}/password', { user: 'me', body: { current_password, new_password } });
+    proof.value = undefined;
     // That has ended this session too. With two-factor authentication, the login form follows.
     await logIn({ username, password: new_password }).catch(endSession);
     form.reset();
@@ -119,7 +136,7 @@ function PasswordForm() {
     <Form label={t('Change password')} draft={false} onSubmit={change}>
       {/* It tells password managers whose password this is. */}
       <input type="text" name="username" autocomplete="username" defaultValue={username} aria-label={t('Username')} hidden />
-      <Input id="old-password" name="current_password" label={t('Current password')} autocomplete="current-password" {...secret} />
+      <PasswordProof id="old-password" name="current_password" label={t('Current password')} />
       <Input
         id="new-password"
         name="new_password"
@@ -135,15 +152,18 @@ function PasswordForm() {
 }
 
 export function Security() {
-  const security = useLoad('security', () => api.get('/v1/users/{user}/security', { user: 'me' }));
+  const security = useSecurity();
   return (
     <>
       <Group>
         <Await value={security}>{(now) => <Protections security={now} reload={security.reload} />}</Await>
       </Group>
-      <Group title={t('Password')}>
-        <PasswordForm />
-      </Group>
+      <Passkeys onCodes={showRecoveryCodes} />
+      {!community.value.settings.single_sign_on?.only && (
+        <Group title={t('Password')}>
+          <PasswordForm />
+        </Group>
+      )}
     </>
   );
 }

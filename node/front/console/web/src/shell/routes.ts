@@ -66,6 +66,14 @@ export const routes: Route[] = [
     lazy(login, (m) => m.Confirmation),
   ),
   route(
+    'everyone',
+    '/sso',
+    lazy(
+      () => import('../welcome/sso'),
+      (m) => m.SignOn,
+    ),
+  ),
+  route(
     'members',
     '/welcome/{step...}',
     lazy(

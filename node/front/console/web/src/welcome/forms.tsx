@@ -1,31 +1,29 @@
-// The forms for signing up and logging in.
+// The form for signing up, and what other forms share with it.
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Problem } from '../core/http';
+import { api } from '../core/api';
 import { t } from '../core/i18n';
-import { logIn, signUp } from '../core/login';
-import { navigate } from '../core/router';
+import { begin, signUp } from '../core/login';
 import type { Schemas } from '../core/types';
 import { community, loadCommunity } from '../store/community';
-import { Button } from '../ui/button';
 import { Form, Input, Submit, TextArea, type Values } from '../ui/form';
 import { say } from '../ui/toast';
-import { askToAppeal } from './appeal';
 import { documentLinks } from './community';
-import { ofLogin, ofSignUp, reworded, suspensionOf } from './refusals';
+import { ofSignUp, reworded } from './refusals';
 
-const nameField = { name: 'username', autocomplete: 'username', autocapitalize: 'none', spellcheck: false, required: true } as const;
-const passwordField = { name: 'password', type: 'password', maxLength: 256, required: true } as const;
+export const nameField = { name: 'username', autocomplete: 'username', autocapitalize: 'none', spellcheck: false, required: true } as const;
+export const passwordField = { name: 'password', type: 'password', maxLength: 256, required: true } as const;
 
-const credentials = ({ username = '', password = '' }: Values) => ({ username: username.trim().replace(/^@/, ''), password });
+export const credentials = ({ username = '', password = '' }: Values) => ({ username: username.trim().replace(/^@/, ''), password });
 
 interface Applicant {
   email?: string;
+  isExternal: boolean;
   needsApproval: boolean;
 }
 
 /** Takes the place of the form, and the focus, which was in that. */
-function Awaiting({ email = '', needsApproval }: Applicant) {
+function Awaiting({ email = '', isExternal, needsApproval }: Applicant) {
   const ref = useRef<HTMLElement>(null);
   useLayoutEffect(() => ref.current?.focus(), []);
   return (
@@ -35,39 +33,60 @@ function Awaiting({ email = '', needsApproval }: Applicant) {
         <>
           {' '}
           <p>{t('You can log in once a moderator has approved your account.')}</p>
-          <p>
+          <p hidden={isExternal}>
             {email
               ? t('You will be told by email. Open the link in the email to {email} to confirm your address.', { email })
               : t('You gave no email address, so try logging in later.')}
           </p>
         </>
       ) : (
-        <p>{t('Open the link in the email to {email} to confirm your address.', { email })}</p>
+        <p>
+          {isExternal ? t('Confirm your email address') : t('Open the link in the email to {email} to confirm your address.', { email })}
+        </p>
       )}
     </section>
   );
 }
 
-/** next is the path that the new member is led to. */
-export function SignUpForm({ invite, next }: { invite: string; next: string }) {
+async function signUpBySignOn(body: Schemas['ExternalSignUp']) {
+  const { token, user } = await api.post('/v1/sso/accounts', { body }, { token: '' });
+  if (!user.standing) begin(token, user);
+  return user;
+}
+
+interface Props {
+  invite: string;
+  /** Leads the new member on. */
+  onJoin: () => void;
+  /** A person whom the provider of single sign-on has authenticated. */
+  person?: { identity: string; username: string };
+}
+
+export function SignUpForm({ invite, onJoin, person }: Props) {
   const [applicant, setApplicant] = useState<Applicant>();
   const { rules, settings } = community.value;
-  const needsInvite = invite !== '' || settings.sign_up === 'invite';
-  const needsApproval = !needsInvite && settings.sign_up === 'approval';
+  const mode = person && settings.single_sign_on?.admits_all ? 'open' : settings.sign_up;
+  const needsInvite = invite !== '' || mode === 'invite';
+  const needsApproval = !needsInvite && mode === 'approval';
   const documents = documentLinks();
 
   async function submit(values: Values) {
     const { display_name, email, invite, reason } = values;
     const who = credentials(values);
-    const proof = (await loadCommunity()).settings.proof_of_work ? await (await import('./proof')).prove(who.username) : undefined;
-    const user = await signUp({ ...who, display_name, email, invite, reason, proof }).catch(reworded(ofSignUp(who.username)));
-    if (user.standing) return setApplicant({ email, needsApproval: needsApproval || !user.unconfirmed });
-    navigate(next, { replace: true });
+    const proof =
+      !person && (await loadCommunity()).settings.proof_of_work ? await (await import('./proof')).prove(who.username) : undefined;
+    const joining = person
+      ? signUpBySignOn({ ...person, username: who.username, invite, reason })
+      : signUp({ ...who, display_name, email, invite, reason, proof });
+    const user = await joining.catch(reworded(ofSignUp(who.username)));
+    if (user.standing) return setApplicant({ email, isExternal: Boolean(person), needsApproval: needsApproval || !user.unconfirmed });
+    onJoin();
     if (email) say(t('Open the link in the email to {email} to confirm your address.', { email }));
   }
 
   if (applicant) return <Awaiting {...applicant} />;
-  if (settings.sign_up === 'closed') {
+  if (!person && settings.single_sign_on?.only) return null;
+  if (mode === 'closed') {
     return (
       <section class="card">
         <h2>{t('Create an account')}</h2>
@@ -81,36 +100,41 @@ export function SignUpForm({ invite, next }: { invite: string; next: string }) {
       <Input
         {...nameField}
         id="signup-name"
+        defaultValue={person?.username}
         label={t('Username')}
         maxLength={32}
         pattern=" *@?[A-Za-z0-9_]+ *"
         title={t('Letters, numbers and underscores')}
         help={t('Letters, numbers and underscores')}
       />
-      <Input id="display" name="display_name" label={t('Display name')} autocomplete="name" maxLength={64} help={t('Optional')} />
-      <Input
-        name="email"
-        type="email"
-        label={t('Email address')}
-        autocomplete="email"
-        maxLength={254}
-        required={settings.require_email}
-        help={
-          settings.require_email
-            ? t('Private. You must confirm it before you can log in.')
-            : needsApproval
-              ? t('Optional and private. You need it to be told of your approval, and to reset your password.')
-              : t('Optional and private. You need it to reset your password.')
-        }
-      />
-      <Input
-        {...passwordField}
-        id="signup-word"
-        label={t('Password')}
-        autocomplete="new-password"
-        minLength={8}
-        help={t('At least 8 characters')}
-      />
+      {!person && (
+        <>
+          <Input id="display" name="display_name" label={t('Display name')} autocomplete="name" maxLength={64} help={t('Optional')} />
+          <Input
+            name="email"
+            type="email"
+            label={t('Email address')}
+            autocomplete="email"
+            maxLength={254}
+            required={settings.require_email}
+            help={
+              settings.require_email
+                ? t('Private. You must confirm it before you can log in.')
+                : needsApproval
+                  ? t('Optional and private. You need it to be told of your approval, and to reset your password.')
+                  : t('Optional and private. You need it to reset your password.')
+            }
+          />
+          <Input
+            {...passwordField}
+            id="signup-word"
+            label={t('Password')}
+            autocomplete="new-password"
+            minLength={8}
+            help={t('At least 8 characters')}
+          />
+        </>
+      )}
       {needsInvite && <Input name="invite" label={t('Invite code')} defaultValue={invite} required />}
       {needsApproval && (
         <TextArea
@@ -128,55 +152,6 @@ export function SignUpForm({ invite, next }: { invite: string; next: string }) {
         </p>
       )}
       <Submit>{t('Sign up')}</Submit>
-    </Form>
-  );
-}
-
-export function LoginForm() {
-  const [needsCode, setNeedsCode] = useState(false);
-  const [suspended, setSuspended] = useState<Schemas['Login']>();
-  useLayoutEffect(() => document.getElementById('login-code')?.focus(), [needsCode]);
-
-  async function submit(values: Values) {
-    const who = credentials(values);
-    try {
-      await logIn({ ...who, code: values.code });
-    } catch (error) {
-      setSuspended(suspensionOf(error) && who);
-      if (!needsCode && error instanceof Problem && error.field === 'code') setNeedsCode(true);
-      else reworded(ofLogin)(error);
-    }
-  }
-
-  return (
-    <Form id="login" class="card" label={t('Log in')} draft="login" onSubmit={submit}>
-      <h2>{t('Log in')}</h2>
-      <Input {...nameField} id="login-name" label={t('Username or email address')} maxLength={254} />
-      <Input {...passwordField} id="login-word" label={t('Password')} autocomplete="current-password" />
-      {needsCode && (
-        <Input
-          id="login-code"
-          name="code"
-          label={t('Two-factor code or recovery code')}
-          autocomplete="one-time-code"
-          required
-          help={t('Enter the code from your authenticator app.')}
-        />
-      )}
-      <Submit>{t('Log in')}</Submit>
-      <p class="forgot">
-        {suspended ? (
-          <span class="row">
-            <Button onClick={() => askToAppeal(suspended)}>{t('Appeal this decision')}</Button>
-            <Button onClick={async () => (await import('./suspended')).askToExport(suspended)}>{t('Export')}</Button>
-            <Button onClick={async () => (await import('./suspended')).askToDelete(suspended)}>{t('Delete account')}</Button>
-          </span>
-        ) : (
-          <a class="dim" href="/reset">
-            {t('Forgot your password?')}
-          </a>
-        )}
-      </p>
     </Form>
   );
 }

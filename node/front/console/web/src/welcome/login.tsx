@@ -1,13 +1,14 @@
 // The community's front door.
 
 import { t } from '../core/i18n';
-import { place } from '../core/router';
+import { navigate, place } from '../core/router';
 import { viewerID } from '../core/session';
 import { Redirect } from '../shell/redirects';
 import { isShutOut } from '../store/community';
 import { classes } from '../ui/classes';
 import { Hero, LanguageChooser, Rules } from './community';
-import { LoginForm, SignUpForm } from './forms';
+import { SignUpForm } from './forms';
+import { LoginForm } from './login-form';
 import './login.css';
 
 export { Confirmation, Reset } from './recovery';
@@ -15,7 +16,11 @@ export { Confirmation, Reset } from './recovery';
 /** wanted is the view that the visitor asked for, if any. */
 function Door({ invite = '', wanted, isReturning }: { invite?: string; wanted?: string; isReturning?: boolean }) {
   const next = wanted ? `/welcome?${new URLSearchParams({ next: wanted })}` : '/welcome';
-  const parts = [<Rules key="rules" />, <SignUpForm key={`sign-up ${invite}`} invite={invite} next={next} />, <LoginForm key="login" />];
+  const parts = [
+    <Rules key="rules" />,
+    <SignUpForm key={`sign-up ${invite}`} invite={invite} onJoin={() => navigate(next, { replace: true })} />,
+    <LoginForm key="login" />,
+  ];
   return (
     <div class="door">
       <Hero>

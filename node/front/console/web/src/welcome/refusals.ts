@@ -35,6 +35,8 @@ function ofSuspension(text: string, reason: string) {
 
 export function ofLogin(problem: Problem) {
   const { status, field, text } = problem;
+  if (text.includes('needs a new password'))
+    return t('This server has moved. Set a new password with the link that was sent to your email address.');
   if (status === 401 && !field) return t('The username or the password is wrong.');
   if (status === 401 && text.startsWith('is wrong')) return t('This code is wrong or already used. Wait for the next one.');
   const suspension = suspensionOf(problem);

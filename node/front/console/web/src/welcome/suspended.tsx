@@ -2,12 +2,13 @@
 
 import { api } from '../core/api';
 import { save } from '../core/download';
-import { send } from '../core/http';
+import { Problem, send } from '../core/http';
 import { t } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { ask } from '../ui/dialog';
 import { Input, type Values } from '../ui/form';
 import { say } from '../ui/toast';
+import { passkeyTicket } from './tickets';
 
 type Credentials = Schemas['Credentials'];
 
@@ -15,17 +16,25 @@ const Code = () => (
   <Input name="code" label={t('Two-factor code or recovery code')} autocomplete="one-time-code" help={t('Only if you have set that up.')} />
 );
 
+/** Sends a request with the code that was entered, or else with a passkey if the account needs one. */
+const withFactor = <T,>(who: Credentials, code: string | undefined, request: (body: Credentials) => Promise<T>) =>
+  request({ ...who, code }).catch(async (error: unknown) => {
+    if (!(error instanceof Problem && error.text.includes('passkey'))) throw error;
+    return request({ ...who, code: (await passkeyTicket(who)).ticket });
+  });
+
 export function askToExport(who: Credentials) {
   async function run({ code }: Values) {
-    const body = JSON.stringify({ ...who, code });
-    await save(await send('POST', '/v1/suspended/export', { type: 'application/json', body, token: '' }), 'grapevine-export.ndjson');
+    const request = (body: Credentials) =>
+      send('POST', '/v1/suspended/export', { type: 'application/json', body: JSON.stringify(body), token: '' });
+    await save(await withFactor(who, code, request), 'grapevine-export.ndjson');
   }
   ask({ title: t('Export') }, run, <Code />);
 }
 
 export function askToDelete(who: Credentials) {
   async function run({ code }: Values) {
-    await api.post('/v1/suspended/delete', { body: { ...who, code } }, { token: '' });
+    await withFactor(who, code, (body) => api.post('/v1/suspended/delete', { body }, { token: '' }));
     say(t('Your account is deleted'));
   }
   ask(

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+
+	"grapevine/node/client"
+	"grapevine/services/social"
+)
+
+type ssoVerbs struct {
+	Show   showSSOVerb   `cmd:"" default:"withargs" help:"Show the provider, and the redirect URI to register with it."`
+	Set    setSSOVerb    `cmd:"" help:"Set up or change the provider."`
+	Remove removeSSOVerb `cmd:"" help:"Turn single sign-on off."`
+}
+
+type showSSOVerb struct {
+	operator `embed:""`
+}
+
+// Help implements kong.HelpProvider.
+func (showSSOVerb) Help() string {
+	return `The client secret is never shown.
+
+  grapevine community sso --secret-file secret`
+}
+
+func (v *showSSOVerb) Run(c *console) error {
+	node, err := v.client(c)
+	if err != nil {
+		return err
+	}
+	return c.showProvider(node.Provider(c.ctx))
+}
+
+func (c *console) showProvider(p social.Provider, err error) error {
+	if err != nil {
+		return c.withAdvice(err)
+	}
+	t := head("setting", "value")
+	t.add("issuer", p.Issuer)
+	t.add("client-id", p.ClientID)
+	t.add("name", p.Name)
+	t.add("only", p.Only)
+	t.add("admit-all", p.AdmitsAll)
+	t.add("redirect-uri", p.RedirectURI)
+	return c.show(p, t)
+}
+
+type setSSOVerb struct {
+	operator         `embed:""`
+	Issuer           string `placeholder:"URL" help:"The provider's issuer, exactly as it writes it."`
+	ClientID         string `placeholder:"ID" help:"The ID of the client that you have registered there."`
+	ClientSecretFile string `placeholder:"FILE" help:"File with the client's secret."`
+	Name             string `help:"The provider's name on the login button."`
+	Scope            string `help:"The scopes to ask for, instead of openid profile email."`
+	Only             *bool  `negatable:"" help:"Allow no other way to log in or sign up."`
+	AdmitAll         *bool  `negatable:"" help:"Let everybody whom the provider authenticates sign up, without an invitation or approval."`
+}
+
+// Help implements kong.HelpProvider.
+func (setSSOVerb) Help() string {
+	return `Register a client whose redirect URI is the public URL with ` + social.ProviderCallback + `.
+What you leave out stays as it is.
+
+  grapevine community sso set --issuer https://id.example.org --client-id grapevine --client-secret-file client-secret --secret-file secret
+  grapevine community sso set --only --secret-file secret`
+}
+
+func (v *setSSOVerb) Run(c *console) error {
+	node, err := v.client(c)
+	if err != nil {
+		return err
+	}
+	p, err := node.Provider(c.ctx)
+	if refusal, ok := errors.AsType[*client.Problem](err); err != nil && (!ok || refusal.Status != http.StatusNotFound) {
+		return c.withAdvice(err)
+	}
+	p.Issuer, p.ClientID, p.Name, p.Scope = cmp.Or(v.Issuer, p.Issuer), cmp.Or(v.ClientID, p.ClientID), cmp.Or(v.Name, p.Name), cmp.Or(v.Scope, p.Scope)
+	p.Only, p.AdmitsAll = *cmp.Or(v.Only, &p.Only), *cmp.Or(v.AdmitAll, &p.AdmitsAll)
+	if p.Issuer == "" || p.ClientID == "" {
+		return usage{errors.New("there is no provider yet; give --issuer and --client-id")}
+	}
+	if v.ClientSecretFile != "" {
+		if p.ClientSecret, err = readPassword(v.ClientSecretFile); err != nil {
+			return &hinted{err, "give --client-secret-file a file with only the secret"}
+		}
+	}
+	return c.showProvider(node.SetProvider(c.ctx, p))
+}
+
+type removeSSOVerb struct {
+	operator    `embed:""`
+	destructive `embed:""`
+}
+
+// Help implements kong.HelpProvider.
+func (removeSSOVerb) Help() string {
+	return `Members stay logged in. Those without a password can set one by email.
+
+  grapevine community sso remove --secret-file secret`
+}
+
+func (v *removeSSOVerb) Run(c *console) error {
+	node, err := v.client(c)
+	if err == nil {
+		err = v.confirm(c, "turn single sign-on off")
+	}
+	if err != nil {
+		return err
+	}
+	return c.withAdvice(node.RemoveProvider(c.ctx))
+}

@@ -1,0 +1,102 @@
+package client
+
+import (
+	"context"
+	"net/url"
+	"strconv"
+
+	"grapevine/services/social"
+)
+
+// The types of passkeys and single sign-on.
+type (
+	Ticket           = social.Ticket
+	Passkey          = social.Passkey
+	NewPasskey       = social.NewPasskey
+	WebAuthnOptions  = social.WebAuthnOptions
+	WebAuthnResponse = social.WebAuthnResponse
+	FirstFactor      = social.FirstFactor
+	SingleSignOn     = social.SingleSignOn
+	Provider         = social.Provider
+	SignOn           = social.SignOn
+	SignOnCallback   = social.SignOnCallback
+	SignOnResult     = social.SignOnResult
+	ExternalSignUp   = social.ExternalSignUp
+	NewIdentityLink  = social.NewIdentityLink
+)
+
+// Further kinds of access.
+const (
+	AccessPasskey      = social.AccessPasskey
+	AccessSingleSignOn = social.AccessSingleSignOn
+)
+
+// Passkeys lists the account's passkeys and security keys.
+func (c *Client) Passkeys(ctx context.Context) (social.Page[Passkey], error) {
+	return list[Passkey](ctx, c, userPath(Me)+"/passkeys", social.PageRequest{})
+}
+
+// PasskeyOptions begins to add a passkey.
+func (c *Client) PasskeyOptions(ctx context.Context, password string) (out WebAuthnOptions, err error) {
+	return out, c.call(ctx, "POST", userPath(Me)+"/passkeys/options", Proof{Password: password}, &out)
+}
+
+// AddPasskey adds the passkey that answers PasskeyOptions.
+func (c *Client) AddPasskey(ctx context.Context, in NewPasskey) (out Passkey, err error) {
+	return out, c.call(ctx, "POST", userPath(Me)+"/passkeys", in, &out)
+}
+
+// RemovePasskey removes a passkey.
+func (c *Client) RemovePasskey(ctx context.Context, id, password string) error {
+	return c.call(ctx, "POST", userPath(Me)+"/passkeys/"+url.PathEscape(id)+"/remove", Proof{Password: password}, nil)
+}
+
+// PasskeyChallenge begins to use a passkey.
+func (c *Client) PasskeyChallenge(ctx context.Context, in FirstFactor) (out WebAuthnOptions, err error) {
+	return out, c.call(ctx, "POST", "/v1/passkeys/challenges", in, &out)
+}
+
+// PasskeyTicket exchanges the answer to a PasskeyChallenge for a ticket.
+func (c *Client) PasskeyTicket(ctx context.Context, in WebAuthnResponse) (out Ticket, err error) {
+	return out, c.call(ctx, "POST", "/v1/passkeys/tickets", in, &out)
+}
+
+// BeginSignOn starts single sign-on. With again, the provider authenticates even a person who is logged in there.
+func (c *Client) BeginSignOn(ctx context.Context, again bool) (out SignOn, err error) {
+	return out, c.call(ctx, "POST", "/v1/sso/flows?again="+strconv.FormatBool(again), nil, &out)
+}
+
+// FinishSignOn ends single sign-on with the provider's answer.
+func (c *Client) FinishSignOn(ctx context.Context, in SignOnCallback) (out SignOnResult, err error) {
+	return out, c.call(ctx, "POST", "/v1/sso/tickets", in, &out)
+}
+
+// SignUpExternally creates an account for the identity that FinishSignOn has returned.
+func (c *Client) SignUpExternally(ctx context.Context, in ExternalSignUp) (out social.Session, err error) {
+	return out, c.call(ctx, "POST", "/v1/sso/accounts", in, &out)
+}
+
+// LinkIdentity links that identity to an account, and logs in.
+func (c *Client) LinkIdentity(ctx context.Context, in NewIdentityLink) (out social.Session, err error) {
+	return out, c.call(ctx, "POST", "/v1/sso/links", in, &out)
+}
+
+// UnlinkIdentity unlinks the account from single sign-on.
+func (c *Client) UnlinkIdentity(ctx context.Context, password string) error {
+	return c.call(ctx, "POST", userPath(Me)+"/sso/unlink", Proof{Password: password}, nil)
+}
+
+// Provider returns the OpenID provider, for the operator.
+func (c *Client) Provider(ctx context.Context) (out Provider, err error) {
+	return out, c.call(ctx, "GET", "/v1/cluster/sso", nil, &out)
+}
+
+// SetProvider sets the OpenID provider, for the operator.
+func (c *Client) SetProvider(ctx context.Context, in Provider) (out Provider, err error) {
+	return out, c.call(ctx, "PUT", "/v1/cluster/sso", in, &out)
+}
+
+// RemoveProvider turns single sign-on off, for the operator.
+func (c *Client) RemoveProvider(ctx context.Context) error {
+	return c.call(ctx, "DELETE", "/v1/cluster/sso", nil, nil)
+}

@@ -1,3 +1,0 @@
-import{In as e,Kn as t,Pr as n,q as r,qn as i,z as a}from"./index-BeHnsTpY.js";function o(){let{query:o}=i.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return e(a,{title:n(`Share`),back:`/home`,children:e(`div`,{class:`inline-composer`,children:e(r,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>t(`/home`,{replace:!0})},s)})})}export{o as Share};

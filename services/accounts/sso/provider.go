@@ -1,0 +1,128 @@
+package sso
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+var errNoProvider = social.Errorf(social.NotFound, "this community has no single sign-on; the operator can set it up with `grapevine community sso set`")
+
+// Provider returns the community's provider without its secret, or NotFound.
+func (s *Service) Provider(ctx context.Context) (social.Provider, error) {
+	p := s.cfg.Load(ctx).Provider
+	if p.RedirectURI = s.redirectURI(); p.Issuer == "" {
+		return p, errNoProvider
+	}
+	return p, nil
+}
+
+func (s *Service) redirectURI() string {
+	return strings.TrimSuffix(s.cfg.PublicURL, "/") + social.ProviderCallback
+}
+
+// SetProvider is for the operator alone: nodes send requests to the provider wherever it is, and it can log in as any linked account.
+// A new issuer must answer.
+func (s *Service) SetProvider(ctx context.Context, wanted social.Provider) (none social.Provider, _ error) {
+	if s.cfg.PublicURL == "" {
+		return none, social.Errorf(social.Conflict, "the provider needs an address to send people back to; start the nodes with --public-url")
+	}
+	if u, err := url.Parse(wanted.Issuer); err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, u.Hostname())) {
+		return none, social.InvalidField("issuer", "must be an https URL, such as https://id.example.org")
+	}
+	p, old := schema.Provider{Provider: wanted}, s.cfg.Load(ctx)
+	if old.Issuer == p.Issuer {
+		if p.Imported = old.Imported; old.ClientID == p.ClientID {
+			p.SealedSecret = old.SealedSecret
+		}
+	} else if err := s.Check(ctx, p); err != nil {
+		return none, social.InvalidField("issuer", "does not answer as an OpenID provider (%.300s); copy it exactly from the provider's configuration", err)
+	}
+	if err := s.Save(ctx, p); err != nil {
+		return none, err
+	}
+	return s.Provider(ctx)
+}
+
+// Save stores a provider without checking it.
+func (s *Service) Save(ctx context.Context, p schema.Provider) error {
+	if p.ClientSecret != "" {
+		p.SealedSecret = s.secret.Seal([]byte(p.ClientSecret), p.Issuer)
+	}
+	if u, err := url.Parse(p.Issuer); err == nil {
+		p.Name = cmp.Or(strings.TrimSpace(p.Name), u.Hostname())
+	}
+	p.ClientSecret, p.RedirectURI = "", ""
+	return s.cfg.Store(ctx, p)
+}
+
+// RemoveProvider turns single sign-on off. The links of accounts stay, and work again with the same issuer.
+func (s *Service) RemoveProvider(ctx context.Context) error {
+	return s.cfg.Store(ctx, schema.Provider{})
+}
+
+// Check fails unless a provider answers this node.
+func (s *Service) Check(ctx context.Context, p schema.Provider) error {
+	ctx, cancel := context.WithTimeout(s.cfg.WithClient(ctx), timeout)
+	defer cancel()
+	_, err := discover(ctx, p)
+	return err
+}
+
+// discover is not cached, so that nobody is sent to a provider that is down.
+func discover(ctx context.Context, p schema.Provider) (*oidc.Provider, error) {
+	found, err := oidc.NewProvider(ctx, p.Issuer)
+	if at := p.Imported; err != nil && at.KeysURL != "" && !errors.As(err, new(*url.Error)) {
+		found, err = (&oidc.ProviderConfig{IssuerURL: p.Issuer, AuthURL: at.AuthURL, TokenURL: at.TokenURL, UserInfoURL: at.UserInfoURL, JWKSURL: at.KeysURL}).NewProvider(ctx), nil
+	}
+	if err == nil && !strings.HasPrefix(found.Endpoint().AuthURL, "http") {
+		err = errors.New("its authorization endpoint is not a web address")
+	}
+	return found, err
+}
+
+// connection is a provider that has just answered.
+type connection struct {
+	schema.Provider
+	provider *oidc.Provider
+	oauth    oauth2.Config
+}
+
+func (s *Service) connect(ctx context.Context) (c connection, err error) {
+	if c.Provider = s.cfg.Load(ctx); c.Issuer == "" {
+		return c, errNoProvider
+	}
+	if err := s.attempts.Take(time.Now(), ratelimit.Client(ctx)); err != nil {
+		return c, err
+	}
+	var secret []byte
+	if c.provider, err = discover(ctx, c.Provider); err == nil && c.SealedSecret != nil {
+		secret, err = s.secret.Open(c.SealedSecret, c.Issuer)
+	}
+	if err != nil {
+		return c, s.failure(c.Name, err)
+	}
+	scopes := slices.DeleteFunc(strings.Fields(cmp.Or(c.Scope, "profile email")), func(scope string) bool { return scope == oidc.ScopeOpenID })
+	c.oauth = oauth2.Config{
+		ClientID: c.ClientID, ClientSecret: string(secret), Endpoint: c.provider.Endpoint(), RedirectURL: s.redirectURI(), Scopes: slices.Insert(scopes, 0, oidc.ScopeOpenID),
+	}
+	return c, nil
+}
+
+// failure tells the operator why a login has failed, and returns what the visitor may know.
+func (s *Service) failure(name string, err error) error {
+	s.cfg.Log.Warn("single sign-on has failed; check the provider, and `grapevine community sso`", "error", fmt.Sprintf("%.500s", err))
+	return social.Errorf(social.Unavailable, "single sign-on with %s is not working right now; try again later. Devices that are logged in stay logged in", name)
+}

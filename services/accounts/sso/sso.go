@@ -1,0 +1,163 @@
+// Package sso implements single sign-on with OpenID Connect: the authorization code flow with PKCE.
+//
+// The browser keeps the encrypted state of its flow, so any node can finish it, and no other browser can. The result is
+// a ticket of services/accounts/users. Sessions do not depend on the provider afterwards.
+package sso
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"log/slog"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"grapevine/services/accounts/users"
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
+	"grapevine/services/social"
+)
+
+// Config is what the service needs. All fields are required.
+type Config struct {
+	Users     *users.Service
+	Secrets   *secrets.Keyring
+	PublicURL string
+	Now       func() time.Time
+	// Load and Store keep the provider.
+	Load  func(context.Context) schema.Provider
+	Store func(context.Context, schema.Provider) error
+	// WithClient adds the HTTP client that reaches the provider, as oauth2.HTTPClient.
+	WithClient func(context.Context) context.Context
+	Log        *slog.Logger
+}
+
+// Service is safe for concurrent use.
+type Service struct {
+	cfg        Config
+	secret     secrets.Cipher
+	flows      secrets.Envelope[flow]
+	identities secrets.Envelope[social.ExternalIdentity]
+	attempts   *ratelimit.Limiter // each causes requests to the provider
+}
+
+// New returns the service.
+func New(cfg Config) *Service {
+	return &Service{
+		cfg: cfg, secret: secrets.NewCipher(cfg.Secrets, "sso client secret"),
+		flows: secrets.NewEnvelope[flow](cfg.Secrets, "sso flows"), identities: secrets.NewEnvelope[social.ExternalIdentity](cfg.Secrets, "sso identities"),
+		attempts: ratelimit.New(300, time.Second, "too many logins from your address"),
+	}
+}
+
+type flow struct{ Issuer, State, Nonce, Verifier string }
+
+// timeout is how long one step may wait for the provider.
+const timeout = 8 * time.Second
+
+var errExpired = social.Errorf(social.Unauthenticated, "this login has expired, or began in another browser; start again")
+
+// Begin starts a login. With again, the provider is asked to authenticate even a person who is logged in there.
+func (s *Service) Begin(ctx context.Context, again bool) (social.SignOn, error) {
+	ctx, cancel := context.WithTimeout(s.cfg.WithClient(ctx), timeout)
+	defer cancel()
+	c, err := s.connect(ctx)
+	if err != nil {
+		return social.SignOn{}, err
+	}
+	f := flow{Issuer: c.Issuer, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier()}
+	options := []oauth2.AuthCodeOption{oidc.Nonce(f.Nonce), oauth2.S256ChallengeOption(f.Verifier)}
+	if again {
+		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+	}
+	return social.SignOn{URL: c.oauth.AuthCodeURL(f.State, options...), Flow: s.flows.Seal(f, s.cfg.Now().Add(users.TicketLife))}, nil
+}
+
+// Finish ends a login with the provider's answer.
+func (s *Service) Finish(ctx context.Context, in social.SignOnCallback) (none social.SignOnResult, _ error) {
+	answer, _ := url.ParseQuery(strings.TrimPrefix(in.Query, "?"))
+	f, ok := s.flows.Open(in.Flow, s.cfg.Now())
+	p := s.cfg.Load(ctx)
+	switch {
+	case !ok || answer.Get("state") != f.State || f.Issuer != p.Issuer:
+		return none, errExpired
+	case answer.Has("error"):
+		return none, social.Errorf(social.Forbidden, "%s has refused the login (%.200s); try again, or ask its admins", p.Name, cmp.Or(answer.Get("error_description"), answer.Get("error")))
+	}
+	said, err := s.redeem(ctx, f, answer.Get("code"))
+	if err != nil {
+		return none, err
+	}
+	person := said.person(p)
+	ticket, err := s.cfg.Users.ProviderTicket(ctx, person, in.Flow)
+	if err != nil || ticket.Ticket != "" {
+		return social.SignOnResult{Ticket: ticket.Ticket, Username: ticket.Username}, err
+	}
+	return social.SignOnResult{Identity: s.identities.Seal(person, s.cfg.Now().Add(users.TicketLife)), Username: said.username()}, nil
+}
+
+// redeem exchanges a code for the verified claims about a person.
+func (s *Service) redeem(ctx context.Context, f flow, code string) (said claims, _ error) {
+	ctx, cancel := context.WithTimeout(s.cfg.WithClient(ctx), timeout)
+	defer cancel()
+	c, err := s.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	token, err := c.oauth.Exchange(ctx, code, oauth2.VerifierOption(f.Verifier))
+	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.ErrorCode == "invalid_grant" {
+		return nil, errExpired
+	} else if err != nil {
+		return nil, s.failure(c.Name, err)
+	}
+	raw, _ := token.Extra("id_token").(string)
+	// The nonce shows that the token is no older than the flow, whatever the two clocks say.
+	id, err := c.provider.VerifierContext(ctx, &oidc.Config{ClientID: c.ClientID, SkipExpiryCheck: true}).Verify(ctx, raw)
+	if err == nil && (id.Nonce != f.Nonce || id.Subject == "") {
+		err = errors.New("the ID token has no subject, or another nonce")
+	}
+	if err == nil {
+		err = id.Claims(&said)
+	}
+	if err == nil && c.provider.UserInfoEndpoint() != "" {
+		err = said.complete(ctx, c.provider, token)
+	}
+	if err != nil {
+		return nil, s.failure(c.Name, err)
+	}
+	return said, nil
+}
+
+func (s *Service) person(ctx context.Context, identity string) (social.ExternalIdentity, error) {
+	person, ok := s.identities.Open(identity, s.cfg.Now())
+	if !ok || person.Issuer != s.cfg.Load(ctx).Issuer {
+		return person, errExpired
+	}
+	return person, nil
+}
+
+// SignUp creates an account without a password for the identity that Finish has returned.
+func (s *Service) SignUp(ctx context.Context, in social.ExternalSignUp, device string) (social.Session, error) {
+	person, err := s.person(ctx, in.Identity)
+	if err != nil {
+		return social.Session{}, err
+	}
+	return s.cfg.Users.Create(ctx, social.NewUser{
+		Username: in.Username, DisplayName: person.Name, Email: person.Email, Invite: in.Invite, Reason: in.Reason, Device: device, External: person,
+	})
+}
+
+// Link links that identity to an account, and logs in.
+func (s *Service) Link(ctx context.Context, in social.NewIdentityLink, device string) (social.Session, error) {
+	person, err := s.person(ctx, in.Identity)
+	if err != nil {
+		return social.Session{}, err
+	}
+	return s.cfg.Users.LinkAndLogIn(ctx, person, in.Credentials, device)
+}

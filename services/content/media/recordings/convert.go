@@ -1,0 +1,30 @@
+package recordings
+
+import (
+	"context"
+	"os/exec"
+	"strconv"
+	"strings"
+)
+
+// rareCodecs are HEVC, Dolby Vision, ProRes, MPEG-4 part 2, H.263 and Motion JPEG, which phones and cameras record.
+var rareCodecs = strings.Fields("hvc1 hev1 dvh1 dvhe apch apcn apcs apco ap4h mp4v s263 jpeg")
+
+// Convert makes an MP4 file with H.264 and AAC of an MP4 or QuickTime file, with the restrictions of Frame. It uses
+// one thread for each stage, and cuts the result off at about maxBytes.
+func Convert(ctx context.Context, ffmpeg, from, to string, maxPixels int, maxBytes int64) error {
+	const fit = "scale='min(iw,1920)':'min(ih,1920)':force_original_aspect_ratio=decrease:force_divisible_by=2"
+	return command(ctx, ffmpeg, "mov", from, maxPixels, "-map", "0:v:0", "-map", "0:a:0?", "-map_metadata", "-1", "-map_chapters", "-1", "-vf", fit, "-fpsmax", "60",
+		"-c:v", "libx264", "-preset", "veryfast", "-maxrate", "8M", "-bufsize", "16M", "-pix_fmt", "yuv420p", "-c:a", "aac",
+		"-fs", strconv.FormatInt(maxBytes, 10), "-movflags", "+faststart", "-f", "mp4", "-y", "file:"+to).Run()
+}
+
+// command returns ffmpeg for one input file.
+func command(ctx context.Context, ffmpeg, container, path string, maxPixels int, output ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, ffmpeg, append([]string{
+		"-nostdin", "-v", "quiet", "-max_alloc", "268435456", "-protocol_whitelist", "file", "-f", container, "-threads", "1", "-max_pixels", strconv.Itoa(maxPixels),
+		"-i", "file:" + path, "-filter_threads", "1", "-threads", "1",
+	}, output...)...)
+	cmd.Env = []string{} // the node's environment contains secrets
+	return cmd
+}
