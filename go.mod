@@ -18,6 +18,7 @@ require (
 	github.com/blevesearch/bleve/v2 v2.6.3 // tests: the baseline for search ranking
 	github.com/blevesearch/snowballstem v0.9.0 // stemming for search
 	github.com/coder/websocket v1.8.15 // WebSocket streams
+	github.com/coreos/go-oidc/v3 v3.22.0 // single sign-on: discovery, and checking ID tokens
 	github.com/danielgtaylor/huma/v2 v2.37.2 // validation and the OpenAPI document, from one declaration
 	github.com/dgraph-io/badger/v4 v4.9.6 // the disk engine
 	github.com/dgraph-io/ristretto/v2 v2.2.0 // the memory-mapped files that Badger opens tables from
@@ -28,6 +29,7 @@ require (
 	github.com/gen2brain/avif v0.4.4 // decodes AVIF without cgo
 	github.com/gen2brain/heic v0.4.5 // decodes HEIC without cgo; embeds libheif and libde265, which are under the LGPL
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // JSON with fixed-length timestamps and no null arrays
+	github.com/go-webauthn/webauthn v0.18.2 // passkeys and security keys
 	github.com/gofiber/fiber/v3 v3.5.0 // the HTTP framework that versitygw requires
 	github.com/golang-jwt/jwt/v5 v5.3.1 // VAPID signatures for Web Push
 	github.com/gomodule/redigo v1.9.3 // Redis client, for comparative benchmarks
@@ -66,12 +68,14 @@ require (
 	github.com/valyala/fasthttp v1.73.0 // fiber's request types; fast response parsing in the benchmark
 	github.com/versity/versitygw v1.8.0 // the S3 protocol: signatures, policies, responses
 	github.com/wneessen/go-mail v0.8.1 // email encoding and SMTP
+	github.com/yuin/goldmark v1.8.7 // posts in Markdown that a takeover finds
 	github.com/zeebo/xxh3 v1.1.0 // fast hashes for placement, digests and message IDs
 	go.uber.org/goleak v1.3.0 // tests: detects leaked goroutines
 	go.yaml.in/yaml/v3 v3.0.5 // the config file, with line numbers in errors, and Mastodon's settings
 	golang.org/x/crypto v0.58.0 // argon2id, bcrypt for imported passwords, and the ACME client
 	golang.org/x/image v0.47.0 // WebP and thumbnails
 	golang.org/x/net v0.61.0 // HTML parsing and charsets for link previews, IDNA, header validation, connection limits
+	golang.org/x/oauth2 v0.38.0 // single sign-on: the authorization code flow
 	golang.org/x/sync v0.24.0 // bounded groups and weighted semaphores
 	golang.org/x/sys v0.50.0 // free disk space; namespaces for the torture test
 	golang.org/x/term v0.47.0 // detects a terminal
@@ -240,12 +244,6 @@ require (
 	modernc.org/libc v1.80.1 // indirect
 	modernc.org/mathutil v1.7.1 // indirect
 	modernc.org/memory v1.12.1 // indirect
-)
-
-require (
-	github.com/coreos/go-oidc/v3 v3.22.0
-	github.com/go-webauthn/webauthn v0.18.2
-	golang.org/x/oauth2 v0.38.0
 )
 
 require (

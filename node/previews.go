@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"grapevine/node/apitypes"
 	"grapevine/node/outbound"
 	"grapevine/services/content/previews"
 	"grapevine/services/social"
@@ -43,4 +44,14 @@ func (n *Node) wantedCard(p social.Post) string {
 // makePreviews returns the service that previews links.
 func (n *Node) makePreviews(posts previews.Posts, media previews.Media) *previews.Service {
 	return &previews.Service{Links: n.links(), Rows: n.store, Posts: posts, Media: media, Web: n.web(), IsOff: n.previewsAreOff}
+}
+
+// enablePreviews implements takeover.Service.EnablePreviews.
+func (n *Node) enablePreviews(ctx context.Context) error {
+	const name = "link-previews"
+	if _, isDecided := n.settings.Get().Values[name]; isDecided {
+		return nil
+	}
+	_, err := n.settings.Change(ctx, apitypes.ClusterSettingsPatch{Values: map[string]string{name: "true"}})
+	return err
 }

@@ -17,6 +17,6 @@ func (n *Node) makeImports(accounts *users.Service, postService *posts.Service, 
 	})
 	return imports, &takeover.Service{
 		Rows: n.store, Bulk: imports, Files: n.files, Users: accounts, SignOn: n.makeSignOn(moderators), OAuth: grants, Push: pushes, Federation: n.federation, Policy: n.policy, Moderation: moderators,
-		Release: Version(), Now: n.deps.Now,
+		Release: Version(), EnablePreviews: n.enablePreviews, Now: n.deps.Now,
 	}
 }

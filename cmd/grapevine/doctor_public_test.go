@@ -47,6 +47,8 @@ func TestDoctorKnowsThatACMEHidesMetricsAndNeedsNoProxy(t *testing.T) {
 	wantFindings(t, x)
 	x.overview.Nodes[1].Settings.Loopback = false
 	wantFindings(t, x, "on node-b, /metrics")
+	x.overview.Nodes[2].Settings.LacksFFmpeg = true
+	wantFindings(t, x, "on node-c, ffmpeg is not installed", "/metrics")
 }
 
 func TestDoctorFindsNodesWithAnotherPublicURL(t *testing.T) {

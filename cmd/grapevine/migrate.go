@@ -1,12 +1,15 @@
 package main
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 	"text/tabwriter"
@@ -31,6 +34,7 @@ type migrateMastodonVerb struct {
 	Database    string `required:"" placeholder:"URL" help:"Mastodon's PostgreSQL database. It is only read. The password can be in PGPASSWORD."`
 	Env         string `required:"" placeholder:"FILE" help:"Mastodon's environment file, such as .env.production."`
 	Media       string `required:"" placeholder:"DIR" help:"Mastodon's directory public/system, or s3://BUCKET/PREFIX."`
+	Report      string `placeholder:"FILE" help:"Save the whole report in this file, with a line for every row that is left out or changed."`
 	DryRun      bool   `help:"Read everything and change nothing. Say what will come, what cannot, and how much disk it needs."`
 	CopyOnly    bool   `help:"Do not open the cluster afterwards, because Mastodon goes on serving. This is the default while Mastodon answers at its address."`
 }
@@ -56,6 +60,13 @@ func (v *migrateMastodonVerb) Run(c *console) error {
 	if !c.json {
 		cfg.Progress = meter.show
 	}
+	file, err := os.OpenFile(cmp.Or(v.Report, os.DevNull), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return &hinted{err, "give --report a file that you can write"}
+	}
+	defer file.Close()
+	saved := bufio.NewWriter(file)
+	cfg.Named = func(note, name string) { fmt.Fprintf(saved, "%s\t%s\n", note, name) }
 	m, err := frommastodon.Open(c.ctx, cfg)
 	if err != nil {
 		return withMigrationAdvice(c, err)
@@ -78,6 +89,9 @@ func (v *migrateMastodonVerb) Run(c *console) error {
 		err = c.encode(report)
 	} else {
 		err = printMigration(c.out, report, cfg.Env.Domain)
+	}
+	if unsaved := errors.Join(printMigration(saved, report, cfg.Env.Domain), saved.Flush(), file.Close()); unsaved != nil {
+		return &hinted{unsaved, "run the command again with another --report"}
 	}
 	if err == nil && len(report.Differences) > 0 {
 		err = &hinted{errors.New("the cluster differs from Mastodon"), "run the command again; unless members have changed these things here, do not switch while a difference stays"}
@@ -141,6 +155,9 @@ func withMigrationAdvice(c *console, err error) error {
 		what, do, _ := strings.Cut(p.Detail, "; ")
 		return &hinted{errors.New(what), do}
 	}
+	if !errors.As(err, new(*client.Problem)) && !errors.As(err, new(*url.Error)) {
+		return &hinted{err, "run the command again; it goes on where it stopped"}
+	}
 	return c.withAdvice(err)
 }
 
@@ -188,7 +205,7 @@ func printMigration(out io.Writer, r frommastodon.Report, domain string) error {
 			fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\n", t.Name, t.Source, t.Cluster, t.LeftOut, t.Written, t.Removed)
 		}
 	}
-	printNotes(w, "What does not come, or comes changed", r.Notes)
+	printNotes(w, "What does not come, or comes changed (--report FILE names all)", r.Notes)
 	printNotes(w, "Differences", r.Differences)
 	if r.DryRun {
 		fmt.Fprintf(w, "\nEach copy needs about %s of disk: %s for rows, and %s for %s. The cluster keeps up to three copies, and needs as much again for compaction.\nNothing was changed.\n",
@@ -206,11 +223,16 @@ func printMigration(out io.Writer, r frommastodon.Report, domain string) error {
 	return w.Flush()
 }
 
+const shownNames = 10
+
 func printNotes(w io.Writer, title string, notes []frommastodon.Note) {
 	if len(notes) > 0 {
 		fmt.Fprintf(w, "\n%s:\n", title)
 	}
 	for _, n := range notes {
+		if !n.IsList {
+			n.Examples = n.Examples[:min(len(n.Examples), shownNames)]
+		}
 		details := strings.Join(n.Examples, ", ")
 		if n.Count > len(n.Examples) {
 			details = strings.TrimSuffix(fmt.Sprint(n.Count, ", such as ", details), ", such as ")

@@ -35,7 +35,9 @@ func (v *showSSOVerb) Run(c *console) error {
 }
 
 func (c *console) showProvider(p social.Provider, err error) error {
-	if err != nil {
+	if client.StatusOf(err) == http.StatusNotFound {
+		return &hinted{errors.New("this community has no single sign-on"), "see `grapevine community sso set --help`"}
+	} else if err != nil {
 		return c.withAdvice(err)
 	}
 	t := head("setting", "value")
@@ -74,7 +76,7 @@ func (v *setSSOVerb) Run(c *console) error {
 		return err
 	}
 	p, err := node.Provider(c.ctx)
-	if refusal, ok := errors.AsType[*client.Problem](err); err != nil && (!ok || refusal.Status != http.StatusNotFound) {
+	if err != nil && client.StatusOf(err) != http.StatusNotFound {
 		return c.withAdvice(err)
 	}
 	p.Issuer, p.ClientID, p.Name, p.Scope = cmp.Or(v.Issuer, p.Issuer), cmp.Or(v.ClientID, p.ClientID), cmp.Or(v.Name, p.Name), cmp.Or(v.Scope, p.Scope)

@@ -98,7 +98,7 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 	}
 	id, html := c.postURI(p.ID), c.html(accounts)
 	attachments, originals := c.attachments(ctx, p)
-	content := html.Paragraphs(p.Text, entities) + html.Paragraphs(originals, text.Entities(originals))
+	content := html.Content(p.Text, p.HTML, entities) + html.Paragraphs(originals, text.Entities(originals))
 	d := doc{
 		"id": id, "type": "Note", "attributedTo": c.actorURI(p.Author), "url": c.profileURL(names[p.Author]) + "/" + p.ID, "published": timestamp(p.CreatedAt),
 		"sensitive": p.Sensitive || p.ContentWarning != "", "tag": tags, "attachment": attachments, "interactionPolicy": c.interactionPolicy(p, uris),

@@ -40,7 +40,7 @@ func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answe
 		return social.Report{}, err
 	}
 	r := social.Report{
-		ID: appealID(a.ID), Kind: social.ReportAppeal, Against: a.ID, Post: a.Post, Item: a.Item,
+		ID: schema.AppealID(a.ID), Kind: social.ReportAppeal, Against: a.ID, Post: a.Post, Item: a.Item,
 		Reason: string(a.Action) + ": " + a.Reason, Comment: text.Lines(answer), Text: strings.TrimSpace(paragraphs(c.Text, textOf(content(c.Removed).asPost()))),
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.Copies)) {
@@ -53,11 +53,6 @@ func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answe
 		err = social.Errorf(social.Conflict, "you have already appealed this; moderators will review your appeal")
 	}
 	return r, err
-}
-
-func appealID(action string) string {
-	slot, _ := social.SlotOf(action)
-	return social.DerivedID(slot, social.TimeOf(action), "appeal", action)
 }
 
 // caseOf returns the evidence for an action, which is zero if there is none.

@@ -58,7 +58,7 @@ func (s *Service) expireCase(ctx context.Context, e store.Entry, now time.Time) 
 	if now.Before(social.TimeOf(action).AddDate(0, 0, social.AppealDays)) {
 		return nil, nil
 	}
-	if _, err := s.first(ctx, schema.Report(social.ReportOpen, appealID(action))); social.KindOf(err) != social.NotFound {
+	if _, err := s.first(ctx, schema.Report(social.ReportOpen, schema.AppealID(action))); social.KindOf(err) != social.NotFound {
 		return nil, err
 	}
 	return []store.Mutation{{Key: e.Key, Op: store.Remove}}, nil // file cleanup then removes its copies

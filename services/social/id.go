@@ -45,7 +45,7 @@ func DerivedID(slot uint16, at time.Time, of ...string) string {
 
 // idAt returns an id whose last 8 bytes are still to be filled.
 func idAt(slot uint16, at time.Time) (id ulid.ULID) {
-	if err := id.SetTime(ulid.Timestamp(at)); err != nil {
+	if err := id.SetTime(uint64(max(at.UnixMilli(), 0))); err != nil {
 		panic(err) // a wall clock beyond the year 10889
 	}
 	binary.BigEndian.PutUint16(id[6:], slot)

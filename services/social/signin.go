@@ -4,7 +4,7 @@ import "time"
 
 // Ticket is the result of authenticating with a passkey or by single sign-on.
 type Ticket struct {
-	Ticket   string `json:"ticket" doc:"Send it in place of the password and, if it is from a passkey, of the two-factor code. It logs in once, and confirms changes to the account, for ten minutes."`
+	Ticket   string `json:"ticket" doc:"Send it in place of the password or, if the challenge was for a second factor, of the two-factor code. It logs in once, and confirms changes to the account, for ten minutes."`
 	Username string `json:"username"`
 }
 

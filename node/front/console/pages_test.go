@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"image"
 	"image/color/palette"
@@ -17,6 +18,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/testnet/browsertest"
+	"grapevine/testnet/testenv"
 )
 
 func TestPublicPages(t *testing.T) {
@@ -26,7 +28,29 @@ func TestPublicPages(t *testing.T) {
 		"a visitor on the way to a page is asked to log in, not thrown": visitors,
 		"a visitor follows from their own server without JavaScript":    followFromElsewhere,
 		"pictures, warnings and polls work in Arabic":                   publicPosts,
+		"a post that another site embeds fits its frame":                embeddedPosts,
 	})
+}
+
+// embeddedPosts has our own markup, and that which Mastodon gives out.
+func embeddedPosts(t *testing.T, s *browsertest.Fixture) {
+	s = &browsertest.Fixture{Browser: s.Browser, Cluster: browsertest.NewCluster(t, 1)}
+	url := s.Cluster.URLs[0]
+	post := url + "/@ada/" + s.Admin(t, "ada").Post("Green tea")
+	reply := testenv.Must(http.Get(url + "/api/oembed?url=" + post))
+	defer reply.Body.Close()
+	var embed struct{ HTML string }
+	if err := json.NewDecoder(reply.Body).Decode(&embed); err != nil {
+		t.Fatal(err)
+	}
+	blog := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `<html lang=en><title>Blog</title><main><h1>Blog</h1><blockquote class="mastodon-embed" data-embed-url="%s/embed"><a>A post</a></blockquote>%s</main>`, post, embed.HTML)
+	}))
+	defer blog.Close()
+	visitor := browsertest.Open(s.Browser, t, url)
+	visitor.Do(chromedp.Navigate(blog.URL))
+	visitor.Until(`[...document.querySelectorAll('iframe')].filter(f => f.height > 50 && f.height < 400).length === 2`)
+	visitor.Screenshot("embedded-posts", 700, 600)
 }
 
 // publicPages has a cluster of its own, since it writes the community's terms.

@@ -29,7 +29,7 @@ func (f *Front) instanceRoutes() {
 	f.handle("GET /api/v1/instance/activity", anyone, "", f.activity)
 	f.handle("GET /api/v1/instance/peers", anyone, "", func(c *call) (any, error) { return f.Moderation.PublishedPeers(c.ctx) })
 	f.handle("GET /api/v1/peers/search", anyone, "", f.searchPeers)
-	f.handle("GET /api/v1/instance/domain_blocks", anyone, "", f.publishedBlocks)
+	f.handle("GET /api/v1/instance/domain_blocks", visitor, "", f.publishedBlocks)
 	f.handle("GET /api/v1/instance/languages", anyone, "", func(*call) (any, error) { return postLanguages(), nil })
 	f.handle("GET /api/v1/instance/translation_languages", anyone, "", func(*call) (any, error) { return struct{}{}, nil })
 	f.documentRoutes()

@@ -8,6 +8,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"grapevine/node"
+	"grapevine/node/config"
+	"grapevine/testnet/testenv"
 )
 
 const (
@@ -100,4 +104,18 @@ func TestThumbnailIsThePreviewAndIsDeletedWithItsFile(t *testing.T) {
 	redraft := ada.do("DELETE", post, nil).has("media_attachments.0.meta.small.size", "32x16")
 	isGone(posted)
 	visitor(t).get(redraft.at("media_attachments.0.preview_url"))
+}
+
+func TestAVideoInHEVCIsConvertedOrElseStaysAsItIs(t *testing.T) {
+	t.Parallel()
+	ffmpeg := testenv.Program(t, "ffmpeg")
+	for program, codec := range map[string]string{ffmpeg: "avc1", ffmpeg + "-that-was-removed": "hvc1"} {
+		c := startCluster(t, 2, func(cfg *config.Config, _ *node.Deps) { cfg.FFmpeg = program })
+		t.Cleanup(c.close)
+		ada := c.signUp(t, "ada")
+		id := ada.sendForm("POST", "/api/v2/media", "file", mediaData+"testdata/hevc.mov").is(202).has("url", "<nil>").at("id")
+		made := ada.post(statuses, object{"media_ids": []string{id}}) // not every app waits
+		eventually(t, "the video is processed", func() bool { return ada.try("GET", "/api/v1/media/"+id, nil).status == 200 })
+		eventually(t, "the video is in "+codec, func() bool { return bytes.Contains(ada.get(made.at("media_attachments.0.url")).body, []byte(codec)) })
+	}
 }

@@ -247,7 +247,7 @@ func TestRepliesThatNativeAppsCannotDecodeAreReported(t *testing.T) {
 func checkNativeModels(t testing.TB, r *http.Request, got reply) {
 	t.Helper()
 	kind := nativeReplies()[mastodon.PatternOf(r)]
-	if kind == "" || got.status >= 300 {
+	if kind == "" || got.status >= 300 || kind == "Attachment" && got.status != http.StatusOK { // as on Mastodon, a file that is being processed has no URL
 		return
 	}
 	var body any

@@ -37,7 +37,7 @@ type tagDay struct {
 
 // tags renders folded hashtags in their order.
 func (c *call) tags(names []string) ([]tag, error) {
-	followed, err := c.f.Posts.FollowedTags(c.ctx, c.who)
+	followed, err := c.f.Posts.TagSpellings(c.ctx, c.who)
 	if unlessUnavailable(err) != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (c *call) tags(names []string) ([]tag, error) {
 	today := c.f.Now().UTC().Truncate(24 * time.Hour)
 	all := make([]tag, len(names))
 	for i, name := range names {
-		all[i] = tag{ID: name, Name: name, URL: c.tagURL(name), Following: slices.Contains(followed, name), Featuring: slices.Contains(featured, name)}
+		all[i] = tag{ID: name, Name: cmp.Or(followed[name], name), URL: c.tagURL(name), Following: followed[name] != "", Featuring: slices.Contains(featured, name)}
 		for ago, n := range histories[i] {
 			all[i].History = append(all[i].History, tagDay{unixText(today.AddDate(0, 0, -ago)), strconv.Itoa(n.Posts), strconv.Itoa(n.Authors)})
 		}

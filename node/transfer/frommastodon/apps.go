@@ -15,10 +15,11 @@ import (
 
 func appTables() []table {
 	return []table{{
-		name: "apps", needs: "oauth_applications", keys: `oauth_applications`, build: from((*Migration).app),
+		name: "apps", needs: "oauth_applications", keys: `oauth_applications`, skips: orphans, excludes: repeats("oauth_applications", "uid"), build: from((*Migration).app),
 		query: `select id, row(id, created_at, name, website) as app, uid, secret, redirect_uri, scopes from oauth_applications where {{chunk "id"}}`,
 	}, {
-		name: "tokens", needs: "oauth_access_tokens", keys: `oauth_access_tokens where revoked_at is null`, build: from((*Migration).token),
+		name: "tokens", needs: "oauth_access_tokens", keys: `oauth_access_tokens`, skips: "that are revoked or expired, or whose app or member is missing",
+		excludes: repeats("oauth_access_tokens where revoked_at is null", "hashtextextended(token, 0)"), build: from((*Migration).token),
 		query: `select t.id, t.created_at, t.token, t.scopes, t.expires_in, row(app.id, app.created_at, app.name, app.website) as app, {{account "a"}} as account, push.push
 			from oauth_access_tokens t join oauth_applications app on app.id = t.application_id
 				left join users u on u.id = t.resource_owner_id left join accounts a on a.id = u.account_id
@@ -26,7 +27,7 @@ func appTables() []table {
 						'key_auth', key_auth, 'data', data, 'standard', {{column "s" "web_push_subscriptions" "standard" "false"}}) as push
 					from web_push_subscriptions s where {{chunk "access_token_id"}} order by access_token_id, id desc) push on push.access_token_id = t.id
 			where t.revoked_at is null and coalesce(t.created_at + t.expires_in * interval '1 second' > {{now}}, true)
-				and (t.resource_owner_id is null or not u.disabled and not a.memorial) and {{chunk "t.id"}}`,
+				and (t.resource_owner_id is null or a.id > 0 and a.domain is null) and t.token <> '' and {{chunk "t.id"}}`,
 	}}
 }
 
@@ -76,10 +77,10 @@ type token struct {
 		PublicKey string `json:"key_p256dh"`
 		Auth      string `json:"key_auth"`
 		Standard  bool
-		Data      struct {
+		Data      lenient[struct {
 			Policy string
 			Alerts map[string]loose
-		}
+		}]
 	}
 }
 
@@ -99,9 +100,9 @@ func (m *Migration) token(in token, r *record) error {
 	if p := in.Push; p != nil && user != "" {
 		t.Push = &social.PushSubscription{
 			ID: idWith(user, p.ID, p.Created), Endpoint: p.Endpoint, PublicKey: p.PublicKey, Auth: p.Auth, Standard: p.Standard, Origin: "https://" + m.cfg.Env.Domain,
-			PushSettings: social.PushSettings{Policy: cmp.Or(p.Data.Policy, social.PushAll), Alerts: map[string]bool{}},
+			PushSettings: social.PushSettings{Policy: cmp.Or(p.Data.Value.Policy, social.PushAll), Alerts: map[string]bool{}},
 		}
-		for name, wanted := range p.Data.Alerts {
+		for name, wanted := range p.Data.Value.Alerts {
 			t.Push.Alerts[name] = wanted.isTrue()
 		}
 		r.undoWith(store.Mutation{Key: schema.Push(user, t.ID), Op: store.Remove})

@@ -73,7 +73,11 @@ func (*Migration) hideConversations(in struct {
 }, r *record,
 ) error {
 	user := in.Account.id()
+	r.isShared = true // conversations that differ only in deleted participants have one row
 	for _, c := range in.Conversations {
+		if usable(user, c.Post.id()) != nil {
+			continue
+		}
 		r.add(store.Mutation{Key: schema.ConversationHidden(user, c.id(user)), Op: store.Put, Value: []byte(c.Post.id())})
 	}
 	return nil

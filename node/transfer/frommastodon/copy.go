@@ -16,7 +16,7 @@ import (
 )
 
 // conversion is raised when records become other rows than before, so that the next run writes them again.
-const conversion = 2
+const conversion = 3
 
 // chunkSize is the number of records in a new chunk. One that has grown to twice that is cut.
 const chunkSize = 5000
@@ -26,121 +26,29 @@ func (m *Migration) salt(t *table) int64 {
 	env := m.cfg.Env
 	inputs := fmt.Sprintln(conversion, env.Domain, env.handleDomain)
 	if t.hasSecrets {
-		inputs += fmt.Sprintln(env.otpSecret, env.primaryKey, env.keySalt)
+		inputs += fmt.Sprintln(env.otpSecret, env.primaryKey, env.keySalt, env.provider.Issuer, env.provider.Imported.Claim)
 	}
 	return int64(xxh3.HashString(inputs) >> 1)
 }
 
-// eachChunk works on several chunks at once.
-func eachChunk(ctx context.Context, chunks []*chunk, do func(context.Context, *chunk) error) error {
+// each works on several tables or chunks at once.
+func each[T any](ctx context.Context, all []T, do func(context.Context, T) error) error {
 	group, within := errgroup.WithContext(ctx)
 	group.SetLimit(workers)
-	for _, c := range chunks {
+	for _, one := range all {
 		if within.Err() == nil {
-			group.Go(func() error { return do(within, c) })
+			group.Go(func() error { return do(within, one) })
 		}
 	}
-	if err := group.Wait(); err != nil {
-		return err
-	}
-	return ctx.Err()
-}
-
-// findChanges finds the chunks that differ from the source, and removes the records that are no longer there.
-func (m *Migration) findChanges(ctx context.Context, t *table) error {
-	known, err := m.chunks(ctx, t)
-	if err != nil {
-		return err
-	}
-	return eachChunk(ctx, known, func(ctx context.Context, c *chunk) error {
-		pieces, err := m.compare(ctx, t, c)
-		m.tally(func(*Report) { t.chunks = append(t.chunks, pieces...) })
-		return err
-	})
-}
-
-// compare does that for one chunk, and returns the chunks that it has become.
-func (m *Migration) compare(ctx context.Context, t *table, c *chunk) ([]*chunk, error) {
-	size := cmp.Or(m.cfg.ChunkSize, chunkSize)
-	if c.Count > 0 || c.IsWriting {
-		count, sum, err := m.source.digest(ctx, t, m.salt(t), c)
-		if err != nil || count == c.Count && sum == c.Sum && !c.IsWriting {
-			m.progress("comparing "+t.name, count)
-			return []*chunk{c}, err
-		}
-		if count < 2*size {
-			size *= 2
-		}
-	}
-	c.isChanged = true
-	known, err := m.entries(ctx, t, c)
-	if err == nil && len(known) > 0 {
-		err = m.removeVanished(ctx, t, c, known)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return m.cut(ctx, t, c, known, size)
-}
-
-func (m *Migration) removeVanished(ctx context.Context, t *table, c *chunk, known entries) error {
-	there, err := m.source.numbers(ctx, t, c)
-	if err != nil {
-		return err
-	}
-	c.Sum = 0
-	var vanished []int64
-	undo := []takeover.Record{{Rows: []store.Mutation{c.put(t)}}}
-	for n, e := range known {
-		if !there[n] {
-			var r takeover.Record
-			for _, u := range e.Undo {
-				r.Rows = append(r.Rows, u.mutation())
-			}
-			vanished, undo = append(vanished, n), append(undo, r)
-			delete(known, n)
-		}
-	}
-	if len(vanished) == 0 {
-		return nil
-	}
-	if err := m.target.write(ctx, undo); err != nil {
-		return err
-	}
-	m.tally(func(*Report) { t.count.Removed += len(vanished) })
-	return m.target.writeRows(ctx, known.put(t, c, vanished)...)
-}
-
-// cut cuts a chunk into pieces of a size. Each gets its entries before it is remembered, so any of them may be missing after a crash.
-func (m *Migration) cut(ctx context.Context, t *table, c *chunk, known entries, size int) ([]*chunk, error) {
-	cuts, err := m.source.cuts(ctx, t, c, size)
-	if err != nil {
-		return nil, err
-	}
-	pieces := []*chunk{c}
-	for _, after := range cuts {
-		pieces = append(pieces, &chunk{After: after, Count: c.Count, IsWriting: c.IsWriting, isChanged: true})
-	}
-	if link(pieces, c.last); m.cfg.DryRun {
-		return pieces, nil
-	}
-	for _, piece := range slices.Backward(pieces[1:]) { // the last first, or the one before it would cover entries that it lacks
-		if err := m.target.writeRows(ctx, known.put(t, piece, slices.Collect(maps.Keys(known)))...); err != nil {
-			return nil, err
-		}
-		if err := m.target.writeRows(ctx, piece.put(t)); err != nil {
-			return nil, err
-		}
-	}
-	return pieces, nil
+	return cmp.Or(group.Wait(), ctx.Err())
 }
 
 // copyChanges writes the records that are new or have changed.
 func (m *Migration) copyChanges(ctx context.Context, t *table) error {
 	slices.SortFunc(t.chunks, func(a, b *chunk) int { return cmp.Compare(a.After, b.After) })
-	return eachChunk(ctx, t.chunks, func(ctx context.Context, c *chunk) error {
+	return each(ctx, t.chunks, func(ctx context.Context, c *chunk) error {
 		if !c.isChanged {
-			return nil
+			return m.noteChunk(ctx, t, c)
 		}
 		return m.copyChunk(ctx, t, c)
 	})
@@ -153,10 +61,27 @@ type change struct {
 	isRewrite bool
 }
 
+// noteChunk reports the notes of a chunk that has not changed. Only its entries have all their names.
+func (m *Migration) noteChunk(ctx context.Context, t *table, c *chunk) error {
+	if !slices.ContainsFunc(c.Notes, func(n Note) bool { return n.Count > len(n.Examples) }) {
+		m.note(c.Notes...)
+		return nil
+	}
+	known, err := m.entries(ctx, t, c)
+	m.noteEntries(known)
+	return err
+}
+
+func (m *Migration) noteEntries(known entries) {
+	for _, e := range known {
+		m.note(e.Notes...)
+	}
+}
+
 func (m *Migration) copyChunk(ctx context.Context, t *table, c *chunk) error {
 	m.progress("copying "+t.name, 0)
-	rows, err := m.source.rows(ctx, t, m.salt(t), c, "")
-	if err != nil || len(rows) == 0 && c.Count == 0 && !c.IsWriting {
+	rows, err := m.source.rows(ctx, t, m.salt(t), c, c.differing)
+	if err != nil {
 		return err
 	}
 	known, err := m.entries(ctx, t, c)
@@ -168,13 +93,10 @@ func (m *Migration) copyChunk(ctx context.Context, t *table, c *chunk) error {
 	var stale []store.Mutation
 	for _, r := range rows {
 		old, isKnown := known[r.number]
-		if old.Hash == r.hash && !c.IsWriting {
+		if old.Hash == r.hash && !c.IsWriting && !slices.Contains(c.found, r.number) {
 			continue
 		}
-		made, err := m.convert(t, r)
-		if err != nil {
-			return err
-		}
+		made := m.convert(t, r)
 		known[r.number] = entry{Number: r.number, Hash: r.hash, Undo: made.undo, LeftOut: made.isLeftOut, Notes: made.notes}
 		changes, numbers, stale = append(changes, change{made, r.number, isKnown}), append(numbers, r.number), append(stale, staleRows(old.Undo, made)...)
 	}
@@ -185,7 +107,7 @@ func (m *Migration) copyChunk(ctx context.Context, t *table, c *chunk) error {
 		}
 	}
 	// The entries are written before their rows, so that a later run can remove whatever this one may have added.
-	c.IsWriting, c.IsChecked, c.isNew = true, false, len(changes) == len(rows)
+	c.IsWriting, c.IsChecked, c.isNew = true, false, len(changes) == len(known)
 	if err := m.remember(ctx, append(stale, c.put(t)), known.put(t, c, numbers)); err != nil {
 		return err
 	}
@@ -197,7 +119,8 @@ func (m *Migration) copyChunk(ctx context.Context, t *table, c *chunk) error {
 		return err
 	}
 	c.summarize(known)
-	m.progress("copying "+t.name, len(rows))
+	m.noteEntries(known)
+	m.progress("copying "+t.name, c.rows)
 	return m.remember(ctx, known.put(t, c, incomplete), []store.Mutation{c.put(t)})
 }
 
@@ -219,7 +142,7 @@ func (c *chunk) summarize(known entries) {
 	c.Count, c.Sum, c.IsWriting, c.LeftOut, c.Notes = len(known), 0, false, 0, nil
 	for _, n := range slices.Sorted(maps.Keys(known)) {
 		e := known[n]
-		if c.Sum, c.Notes = c.Sum+e.Hash, addNotes(c.Notes, e.Notes...); e.LeftOut {
+		if c.Sum, c.Notes = c.Sum+e.Hash, addNotes(c.Notes, chunkExamples, e.Notes...); e.LeftOut {
 			c.LeftOut++
 		}
 	}

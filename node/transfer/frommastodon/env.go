@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"slices"
 	"strings"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 )
 
@@ -17,6 +19,7 @@ type Env struct {
 	Domain       string // of its URLs
 	handleDomain string
 	pushKey      []byte
+	provider     schema.Provider // zero without OpenID Connect
 
 	otpSecret, primaryKey, keySalt string
 
@@ -59,7 +62,11 @@ func ParseEnv(r io.Reader) (e Env, _ error) {
 		return e, errors.New("is larger than 1 MiB")
 	}
 	e.all = parseDotenv(string(file))
-	for _, name := range neededVariables() {
+	needed := neededVariables()
+	if e.isOn("OIDC_ENABLED") {
+		needed, e.provider = append(needed, "OIDC_ISSUER", "OIDC_CLIENT_ID", "OIDC_CLIENT_SECRET", "OIDC_UID_FIELD"), e.readProvider()
+	}
+	for _, name := range needed {
 		if v := e.all[name]; v.problem != "" {
 			return e, &Error{
 				fmt.Errorf("line %d: %s %s", v.line, name, v.problem),
@@ -75,7 +82,7 @@ func ParseEnv(r io.Reader) (e Env, _ error) {
 		return e, fmt.Errorf("has a WEB_DOMAIN that is no domain: %.80q", e.value("WEB_DOMAIN"))
 	}
 	if key := e.value("VAPID_PRIVATE_KEY"); key != "" {
-		raw, err := base64.RawURLEncoding.DecodeString(strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(key))
+		raw, err := fromBase64(key)
 		if err != nil || len(raw) > 32 {
 			return e, errors.New("has a VAPID_PRIVATE_KEY that is not 32 bytes in Base64")
 		}
@@ -91,3 +98,35 @@ const primaryKeyName, keySaltName = "ACTIVE_RECORD_ENCRYPTION_PRIMARY_KEY", "ACT
 func (e Env) isOn(name string) bool { return e.value(name) == "true" }
 
 func (e Env) value(name string) string { return e.all[name].value }
+
+// fromBase64 decodes either alphabet, with or without padding.
+func fromBase64(s string) ([]byte, error) {
+	return base64.RawURLEncoding.DecodeString(strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(s))
+}
+
+// otherSignOns are the variables of the ways to log in that do not exist here.
+var otherSignOns = []string{"LDAP_ENABLED", "PAM_ENABLED", "SAML_ENABLED", "CAS_ENABLED"}
+
+func (e Env) readProvider() (p schema.Provider) {
+	issuer, err := url.Parse(e.value("OIDC_ISSUER"))
+	if err != nil || issuer.Host == "" || e.value("OIDC_CLIENT_ID") == "" {
+		return p
+	}
+	p.Issuer, p.ClientID, p.ClientSecret = e.value("OIDC_ISSUER"), e.value("OIDC_CLIENT_ID"), e.value("OIDC_CLIENT_SECRET")
+	p.Name, p.Scope = e.value("OIDC_DISPLAY_NAME"), strings.ReplaceAll(e.value("OIDC_SCOPE"), ",", " ")
+	p.Only, p.AdmitsAll = e.isOn("OMNIAUTH_ONLY") && !slices.ContainsFunc(otherSignOns, e.isOn), !e.isOn("SINGLE_USER_MODE")
+	endpoint := func(name string) string {
+		if at, err := issuer.Parse(e.value(name)); err == nil && e.value(name) != "" {
+			return at.String()
+		}
+		return ""
+	}
+	p.Imported = schema.ImportedProvider{
+		TrustsEmail: e.isOn("OIDC_SECURITY_ASSUME_EMAIL_IS_VERIFIED"),
+		AuthURL:     endpoint("OIDC_AUTH_ENDPOINT"), TokenURL: endpoint("OIDC_TOKEN_ENDPOINT"), UserInfoURL: endpoint("OIDC_USER_INFO_ENDPOINT"), KeysURL: endpoint("OIDC_JWKS_URI"),
+	}
+	if claim := e.value("OIDC_UID_FIELD"); claim != schema.SubjectClaim {
+		p.Imported.Claim = claim
+	}
+	return p
+}

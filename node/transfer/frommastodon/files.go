@@ -1,6 +1,7 @@
 package frommastodon
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -9,8 +10,10 @@ import (
 	"io/fs"
 	"mime"
 	"path"
+	"slices"
 	"strings"
 	"sync"
+	"syscall"
 
 	"golang.org/x/sync/errgroup"
 
@@ -54,6 +57,10 @@ func asPNG(name string) string { return strings.TrimSuffix(name, path.Ext(name))
 
 // nameFile makes Mastodon's paths stand for a file, and the reverse. preview may be empty.
 func (r *record) nameFile(id, original, preview string) {
+	if !isPlain(original + preview) {
+		r.notes = append(r.notes, noteOn(original, "files whose name cannot be in a URL get a new one"))
+		return
+	}
 	r.add(oldids.PutPath(original, social.MediaURL(id, false)), schema.PutForeign(schema.ForeignFile, id, schema.ForeignEntry{Path: original, Preview: preview}))
 	if strings.Contains(preview, "/original/") { // a thumbnail has a name of its own
 		r.add(oldids.PutPath(preview, social.MediaURL(id, true)))
@@ -80,22 +87,39 @@ type mediaStore struct {
 	prefix string
 }
 
+type readCloser struct {
+	io.Reader
+	io.Closer
+}
+
+// faultsOfAFile are the errors that say nothing about other files.
+var faultsOfAFile = []error{fs.ErrNotExist, fs.ErrPermission, io.EOF, syscall.EISDIR, syscall.ENOTDIR, syscall.ELOOP, syscall.ENAMETOOLONG}
+
+// open fails with fs.ErrNotExist for any of those.
 func (s *mediaStore) open(ctx context.Context, p string) (io.ReadCloser, error) {
 	name := s.prefix + strings.TrimPrefix(p, oldids.FilesPath)
 	if !fs.ValidPath(name) {
 		return nil, fs.ErrNotExist
 	}
 	f, err := s.Open(ctx, name)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		err = &Error{fmt.Errorf("read the file %s: %s", name, err.Error()), "check --media and its permissions, and run the command again"} // not wrapped, since the node is not at fault
+	if err == nil {
+		content := bufio.NewReader(f)
+		if _, err = content.Peek(1); err == nil {
+			return readCloser{content, f}, nil
+		}
+		_ = f.Close()
 	}
-	return f, err
+	if slices.ContainsFunc(faultsOfAFile, func(fault error) bool { return errors.Is(err, fault) }) {
+		return nil, fs.ErrNotExist
+	}
+	return nil, &Error{fmt.Errorf("read the file %s: %s", name, err.Error()), "check --media and its permissions, and run the command again"} // not wrapped, since the node is not at fault
 }
 
 // findMedia finds the folder with Mastodon's files, in case --media names one above it.
 func (m *Migration) findMedia(ctx context.Context) (*mediaStore, error) {
-	const some = `(select 'media_attachments/files', id, file_file_name from media_attachments where coalesce(remote_url, '') = '' and file_file_name is not null order by id desc limit 5)
-		union all (select 'accounts/avatars', id, avatar_file_name from accounts where domain is null and avatar_file_name is not null order by id desc limit 5)`
+	const some = `(select 'media_attachments/files', id, file_file_name from media_attachments where coalesce(remote_url, '') = '' and file_file_name is not null order by id desc limit 20)
+		union all (select 'media_attachments/files', id, file_file_name from media_attachments where coalesce(remote_url, '') = '' and file_file_name is not null order by id limit 20)
+		union all (select 'accounts/avatars', id, avatar_file_name from accounts where domain is null and avatar_file_name is not null order by id desc limit 20)`
 	var paths []string
 	var folder, name string
 	var number int64
@@ -117,7 +141,7 @@ func (m *Migration) findMedia(ctx context.Context) (*mediaStore, error) {
 		}
 	}
 	return nil, &Error{
-		fmt.Errorf("--media does not have Mastodon's files, such as %s", strings.TrimPrefix(paths[0], oldids.FilesPath)), "give it Mastodon's directory public/system, or s3://BUCKET/PREFIX",
+		fmt.Errorf("--media does not have Mastodon's files, such as %s", strings.TrimPrefix(paths[0], oldids.FilesPath)), "give it Mastodon's directory public/system, or s3://BUCKET/PREFIX, and check that you may read it",
 	}
 }
 
@@ -156,7 +180,7 @@ func (m *Migration) copyFiles(ctx context.Context, changes []change, known entri
 				mu.Lock()
 				defer mu.Unlock()
 				e := known[c.number]
-				e.Hash, e.Notes = 0, append(e.Notes, noteOn(strings.TrimPrefix(f.path, oldids.FilesPath), "left out: files that are missing from --media"))
+				e.Notes = append(e.Notes, noteOn(strings.TrimPrefix(f.path, oldids.FilesPath), missingFiles))
 				known[c.number], incomplete = e, append(incomplete, c.number)
 				return nil
 			})
@@ -166,6 +190,29 @@ func (m *Migration) copyFiles(ctx context.Context, changes []change, known entri
 	return incomplete, err
 }
 
+const missingFiles = "left out: files that cannot be read or are missing from --media"
+
+// foundFiles returns the records of a chunk that an earlier run has written without a file that is there now.
+func (m *Migration) foundFiles(ctx context.Context, t *table, c *chunk) (numbers []int64, _ error) {
+	isThere := func(name string) bool {
+		f, err := m.media.open(ctx, name)
+		return err == nil && f.Close() == nil
+	}
+	mayBeThere := func(n Note) bool {
+		return n.Text == missingFiles && (n.Count > len(n.Examples) || slices.ContainsFunc(n.Examples, isThere))
+	}
+	if !slices.ContainsFunc(c.Notes, mayBeThere) {
+		return nil, nil
+	}
+	known, err := m.entries(ctx, t, c)
+	for n, e := range known {
+		if slices.ContainsFunc(e.Notes, mayBeThere) {
+			numbers = append(numbers, n)
+		}
+	}
+	return numbers, err
+}
+
 func (m *Migration) copyFile(ctx context.Context, f file) error {
 	preview, err := m.readPreview(ctx, &f)
 	if err != nil {
@@ -173,10 +220,7 @@ func (m *Migration) copyFile(ctx context.Context, f file) error {
 	}
 	open := func() (io.ReadCloser, error) {
 		original, err := m.media.open(ctx, f.path)
-		return struct {
-			io.Reader
-			io.Closer
-		}{io.MultiReader(original, bytes.NewReader(preview)), original}, err
+		return readCloser{io.MultiReader(original, bytes.NewReader(preview)), original}, err
 	}
 	if m.cfg.DryRun {
 		var content io.ReadCloser

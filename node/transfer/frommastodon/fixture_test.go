@@ -65,7 +65,7 @@ var oldKey = sync.OnceValue(func() *rsa.PrivateKey { return fediverse.NewKey("th
 
 // fixture is a Mastodon's database and files, a sharded cluster for it, and another server. Requests go to node 0, which owns nothing.
 type fixture struct {
-	*simcluster.Cluster
+	*simcluster.Simulation
 	site, database, env, media string
 	eve                        *fediverse.Account
 	network                    fediverse.Network
@@ -88,7 +88,7 @@ func simulateAt(t *testing.T, site string, test func(*fixture)) {
 	f, now := &fixture{site: site, database: pgtest.URL(pgtest.Start(t), "postgres"), env: environment, media: t.TempDir()}, time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(now)) // to the database's time
-		f.Cluster, f.eve = simcluster.New(t, simcluster.Sharded, simcluster.LAN), f.network.NewServer("far.example").NewAccount("eve")
+		f.Simulation, f.eve = simcluster.Sharded.Open(t, simcluster.LAN, nil), f.network.NewServer("far.example").NewAccount("eve")
 		f.Configure = func(cfg *config.Config, deps *node.Deps) {
 			cfg.PublicURL, deps.Servers, deps.Webhooks = site, &f.network, f
 		}
@@ -143,6 +143,13 @@ func (f *fixture) exec(sql string) {
 	conn := must(pgx.Connect(f.T.Context(), f.database))
 	defer conn.Close(f.T.Context())
 	f.Succeeds(conn.Exec(f.T.Context(), sql))
+}
+
+// column returns the texts that a query selects.
+func (f *fixture) column(query string) []string {
+	conn := must(pgx.Connect(f.T.Context(), f.database))
+	defer conn.Close(f.T.Context())
+	return must(pgx.CollectRows(must(conn.Query(f.T.Context(), query)), pgx.RowTo[string]))
 }
 
 func must[T any](v T, err error) T {

@@ -3,18 +3,22 @@
 package frommastodon
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"grapevine/services/federation"
-	"grapevine/services/platform/schema"
 	"grapevine/services/transfer/takeover"
 	"grapevine/store/archive"
 )
 
-// Config describes a run. Only ChunkSize and Progress are optional.
+// Config describes a run. Only ChunkSize, Named and Progress are optional.
 type Config struct {
 	Database string // a PostgreSQL URL
 	Env      Env
@@ -28,6 +32,8 @@ type Config struct {
 	CopyOnly bool
 	// ChunkSize is the number of records that are compared and written together. 0 means 5,000.
 	ChunkSize int
+	// Named is told, one call at a time, everything that a note or a difference is about. The Report has only the first 100,000 of each.
+	Named func(note, name string)
 	// Progress is told, one call at a time, what is being done and how many of the records have been dealt with.
 	Progress func(what string, done, total int)
 }
@@ -46,6 +52,8 @@ type Migration struct {
 	restrictions takeover.Restrictions
 
 	began      time.Time // the first run's start, so that every run makes the same rows
+	hasEnded   bool      // an earlier run has opened the cluster
+	remoteDays int
 	translator federation.Translator
 
 	mu          sync.Mutex
@@ -64,13 +72,13 @@ func Open(ctx context.Context, cfg Config) (_ *Migration, err error) {
 			m.Close()
 		}
 	}()
-	for _, t := range tables() {
+	for _, t := range tables(cfg.Env) {
 		if m.source.has(t.needs) && !(t.isLive && cfg.CopyOnly) {
 			m.tables = append(m.tables, &t)
 		}
 	}
 	m.report = Report{Mastodon: m.source.release, DryRun: cfg.DryRun, CopyOnly: cfg.CopyOnly}
-	if err := m.checkSecrets(ctx); err != nil {
+	if err := cmp.Or(m.checkColumns(ctx), m.checkSecrets(ctx)); err != nil {
 		return nil, err
 	}
 	if m.media, err = m.findMedia(ctx); err != nil {
@@ -89,7 +97,7 @@ func (m *Migration) Close() { m.source.close() }
 // Mastodon names the release whose schema the database has.
 func (m *Migration) Mastodon() string { return m.source.release }
 
-func (m *Migration) begin(ctx context.Context, dryRun bool) (schema.Takeover, error) {
+func (m *Migration) begin(ctx context.Context, dryRun bool) (takeover.Reply, error) {
 	env := m.cfg.Env
 	b := takeover.Begin{DryRun: dryRun, Domain: env.Domain, PushKey: env.pushKey}
 	if env.handleDomain != env.Domain {
@@ -97,7 +105,7 @@ func (m *Migration) begin(ctx context.Context, dryRun bool) (schema.Takeover, er
 	}
 	const instance = `select coalesce((select min(created_at)::text from accounts where domain is null), ''), coalesce((select username from accounts where id = -99), '')`
 	if err := m.source.one(ctx, instance, &b.Source, &b.InstanceName); err != nil {
-		return schema.Takeover{}, err
+		return takeover.Reply{}, err
 	}
 	return m.target.begin(ctx, b)
 }
@@ -106,24 +114,30 @@ func (m *Migration) begin(ctx context.Context, dryRun bool) (schema.Takeover, er
 // failure, another run goes on from there.
 func (m *Migration) Run(ctx context.Context) (Report, error) {
 	started := time.Now()
-	state, err := m.begin(ctx, m.cfg.DryRun)
+	begun, err := m.begin(ctx, m.cfg.DryRun)
 	if err == nil && !m.cfg.DryRun {
 		err = m.restrict(ctx) // before anything arrives that they protect
 	}
 	if err != nil {
 		return m.report, err
 	}
-	if state.HasEnded {
+	state := begun.Takeover
+	if m.hasEnded = state.HasEnded; m.hasEnded {
 		m.note(Note{Text: "an earlier run has opened the cluster, so its settings change only where Mastodon's have become stricter since; see `grapevine community`"})
 	}
 	m.began, m.translator = state.Began, federation.NewTranslator(m.cfg.Env.Domain, state.Began)
+	m.chooseRetention(begun.RemoteDays)
+	ofSettings := len(m.report.Notes)
 	// Removals come first: a follow that was ended and made again is two records with one row.
+	if err := each(ctx, m.tables, m.prepare); err != nil {
+		return m.report, err
+	}
 	backward := slices.Clone(m.tables)
 	slices.Reverse(backward)
 	for _, stage := range []struct {
 		tables []*table
 		do     func(context.Context, *table) error
-	}{{m.tables, m.count}, {backward, m.findChanges}, {m.tables, m.copyChanges}, {m.tables, m.verify}} {
+	}{{backward, m.findChanges}, {m.tables, m.copyChanges}, {m.tables, m.verify}} {
 		for _, t := range stage.tables {
 			if err := stage.do(ctx, t); err != nil {
 				return m.report, err
@@ -133,6 +147,10 @@ func (m *Migration) Run(ctx context.Context) (Report, error) {
 	if err := m.listLeftOut(ctx); err != nil {
 		return m.report, err
 	}
+	sortNotes(m.report.Notes[ofSettings:])
+	if err := m.listUnknown(ctx); err != nil {
+		return m.report, err
+	}
 	if !m.cfg.DryRun && !m.cfg.CopyOnly {
 		err = m.finish(ctx)
 	}
@@ -140,10 +158,31 @@ func (m *Migration) Run(ctx context.Context) (Report, error) {
 	return m.report, err
 }
 
-func (m *Migration) count(ctx context.Context, t *table) error {
+// checkColumns fails if the database lacks a table or a column that a query needs.
+func (m *Migration) checkColumns(ctx context.Context) error {
+	return each(ctx, m.tables, func(ctx context.Context, t *table) error {
+		_, err := m.source.hashes(ctx, t, 0, &chunk{})
+		if e, ok := errors.AsType[*pgconn.PgError](err); ok && slices.Contains([]string{"42703", "42P01"}, e.Code) {
+			return &Error{
+				fmt.Errorf("the %s cannot be read: %s; this release knows the schemas of Mastodon 4.1 to %s", t.name, e.Message, releases[0].name),
+				"finish Mastodon's migrations, or use a newer release of Grapevine",
+			}
+		}
+		return err
+	})
+}
+
+// prepare counts the rows of a table, and finds those that cannot come whatever they contain.
+func (m *Migration) prepare(ctx context.Context, t *table) (err error) {
 	var n int
-	err := m.source.one(ctx, "select count(*) from "+t.keys, &n)
-	m.total += n
+	var unnumbered []int64
+	if err := m.source.one(ctx, "select count(*), array_agg(coalesce(id, 0)::bigint) filter (where coalesce(id, 0) <= 0) from (select id from "+t.keys+") keys", &n, &unnumbered); err != nil {
+		return err
+	}
+	if m.tally(func(*Report) { m.total += n }); t.skips != "" {
+		m.leaveOut(t, "whose ID is not positive", unnumbered...)
+	}
+	t.conflicts, err = m.source.conflicts(ctx, t.excludes)
 	return err
 }
 

@@ -27,8 +27,11 @@ type chunk struct {
 	Notes     []Note
 
 	last      int64
-	isChanged bool // it differed from the source when this run began
-	isNew     bool // this run has written all its records
+	isChanged bool    // it differed from the source when this run began
+	rows      int     // of the table's keys
+	differing []int64 // if not nil, the only records that may have to be written
+	found     []int64 // the records whose missing files are there now
+	isNew     bool    // this run has written all its records
 	// unchecked, if not nil, has the numbers that this run has written to a chunk whose other records were found before.
 	unchecked map[int64]bool
 }

@@ -17,15 +17,15 @@ type mark struct {
 	URI        string
 	Visibility int
 	LocalOnly  bool `json:"local_only"`
-	Choices    []int
+	Choices    flat[int]
 }
 
 // markTable returns the table of a mark. rows are its records, with the column status_id.
 func markTable(name, needs, keys, rows, columns string, build func(m *Migration, in mark, user, post string, r *record) error) table {
 	return table{
-		name: name, needs: needs, keys: keys,
+		name: name, needs: needs, keys: keys, skips: orphans, excludes: repeats(keys, `{{same "accounts" "account_id"}}, {{same "statuses" "status_id"}}`),
 		query: `select r.id, r.created_at, {{account "a"}} as account, {{post "s" "sa"}} as post` + columns + ` from ` + rows + ` r join accounts a on a.id = r.account_id
-			join statuses s on s.id = r.status_id and s.deleted_at is null and s.reblog_of_id is null join accounts sa on sa.id = s.account_id where {{chunk "r.id"}}`,
+			join statuses s on s.id = {{same "statuses" "r.status_id"}} and s.deleted_at is null and s.reblog_of_id is null join accounts sa on sa.id = s.account_id where {{chunk "r.id"}}`,
 		build: from(func(m *Migration, in mark, r *record) error {
 			user, post := in.Account.id(), in.Post.id()
 			if err := usable(user, post); err != nil {
@@ -41,26 +41,34 @@ func markTables() []table {
 	const votes = `(select v.id, v.created_at, v.account_id, poll.status_id, array_agg(other.choice order by other.choice) as choices
 		from poll_votes v join poll_votes other using (poll_id, account_id) join polls poll on poll.id = v.poll_id
 		where {{chunk "v.id"}} group by 1, 2, 3, 4 having v.id = min(other.id))`
-	return []table{
-		markTable("reposts", "statuses", reposts, `(select id, created_at, account_id, reblog_of_id as status_id, uri, visibility,
+	shared := markTable("reposts", "statuses", reposts, `(select id, created_at, account_id, reblog_of_id as status_id, uri, visibility,
 				{{column "statuses" "statuses" "local_only" "false"}} as local_only from `+reposts+`)`,
-			`, r.uri, r.visibility, r.local_only or {{column "s" "statuses" "local_only" "false"}} as local_only`, (*Migration).repost),
+		`, r.uri, r.visibility, r.local_only or {{column "s" "statuses" "local_only" "false"}} as local_only`, (*Migration).repost)
+	shared.query, shared.skips = shared.query+" and "+isKeptRepost, "of deleted posts, or "+expired
+	const firstVotes = `poll_votes v where not exists (select from poll_votes where poll_id = v.poll_id and account_id = v.account_id and id < v.id)`
+	return []table{
+		shared.unique(`{{same "accounts" "account_id"}}, {{same "statuses" "reblog_of_id"}}`),
 		markTable("likes", "favourites", "favourites", "favourites", "", (*Migration).like),
 		markTable("bookmarks", "bookmarks", "bookmarks", "bookmarks", "", func(_ *Migration, in mark, user, post string, r *record) error {
 			r.addSaved(schema.ForeignBookmark, schema.Bookmarked(user, post), in)
 			return nil
 		}),
-		markTable("votes", "poll_votes", "poll_votes", votes, ", r.choices", func(_ *Migration, in mark, user, post string, r *record) error {
+		markTable("votes", "poll_votes", firstVotes, votes, ", r.choices", func(_ *Migration, in mark, user, post string, r *record) error {
 			var choices []byte
 			for _, c := range slices.Compact(in.Choices) {
 				if c >= 0 && c < social.MaxOptions {
 					choices = append(choices, byte(c))
+				} else {
+					r.note("left out: votes for an option that their poll does not have here")
 				}
+			}
+			if len(choices) == 0 {
+				return leftOut("for an option that their poll does not have here")
 			}
 			r.put(schema.Vote(post, user), schema.Ballot(choices, ""))
 			r.addReader(in.Post, in.Account)
 			return nil
-		}),
+		}).unique(`{{same "accounts" "account_id"}}, poll_id`),
 	}
 }
 

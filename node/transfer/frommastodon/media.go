@@ -31,13 +31,13 @@ type attachment struct {
 	RemoteURL      string `json:"f9"`
 	Description    string `json:"f10"`
 	BlurHash       string `json:"f11"`
-	Meta           struct {
+	Meta           lenient[struct {
 		Original struct {
 			Width, Height, Duration loose
 			FrameRate               loose `json:"frame_rate"`
 		}
 		Focus *struct{ X, Y loose }
-	} `json:"f12"`
+	}] `json:"f12"`
 }
 
 // number returns a number or a fraction, and 0 for anything else.
@@ -58,8 +58,8 @@ func ordered(all []attachment, order []int64) (shown []attachment) {
 	if order == nil {
 		return all
 	}
-	for _, number := range order {
-		if i := slices.IndexFunc(all, func(a attachment) bool { return a.Number == number }); i >= 0 {
+	for at, number := range order {
+		if i := slices.IndexFunc(all, func(a attachment) bool { return a.Number == number }); i >= 0 && slices.Index(order, number) == at {
 			shown = append(shown, all[i])
 		}
 	}
@@ -67,12 +67,12 @@ func ordered(all []attachment, order []int64) (shown []attachment) {
 }
 
 func (a attachment) media(owner string) social.Media {
-	meta := a.Meta.Original
+	meta := a.Meta.Value.Original
 	m := social.Media{
 		ID: idWith(owner, a.Number, a.Created), Type: a.Type, Size: a.Size, Description: a.Description, BlurHash: a.BlurHash, Silent: a.Kind == typeGIF,
 		Width: int(meta.Width.number()), Height: int(meta.Height.number()), Duration: meta.Duration.number(), FrameRate: meta.FrameRate.number(),
 	}
-	if f := a.Meta.Focus; f != nil && (social.Focus{X: f.X.number(), Y: f.Y.number()}).Check() == nil {
+	if f := a.Meta.Value.Focus; f != nil && (social.Focus{X: f.X.number(), Y: f.Y.number()}).Check() == nil {
 		m.Focus = &social.Focus{X: f.X.number(), Y: f.Y.number()}
 	}
 	return m
@@ -116,7 +116,7 @@ func (r *record) addUpload(owner, usedBy string, a attachment) social.Media {
 // addMedia gives a post its attachments. Those of other servers are fetched when somebody looks at them.
 func (r *record) addMedia(p *posts.RemotePost, in post) {
 	for i, f := range p.Files {
-		a := in.Media[slices.IndexFunc(in.Media, func(a attachment) bool { return a.RemoteURL == f.RemoteURL })]
+		a := in.Media[max(0, slices.IndexFunc(in.Media, func(a attachment) bool { return a.RemoteURL == f.RemoteURL }))]
 		p.Files[i] = f.In(p.Author, p.ID) // with any other id, the post's next update would replace it
 		r.add(schema.PutForeign(schema.ForeignNumber, p.Files[i].ID, schema.ForeignEntry{Number: a.Number}))
 		p.Files[i].Silent = a.Kind == typeGIF
@@ -125,8 +125,10 @@ func (r *record) addMedia(p *posts.RemotePost, in post) {
 			r.nameFile(p.Files[i].ID, original, preview)
 		}
 	}
-	for _, a := range ordered(in.Media, in.MediaOrder) {
-		if p.Origin == nil && a.Name != "" {
+	for _, a := range in.Media {
+		if p.Origin == nil && a.Name == "" {
+			r.notes = append(r.notes, noteOnRows("left out: attachments without a file", a.Number))
+		} else if p.Origin == nil {
 			m := r.addUpload(p.Author, p.ID, a)
 			// It may have been copied before its description changed, or before it was posted.
 			keep := schema.UseMedia(schema.PostMedia(p.ID, m.ID))[1]

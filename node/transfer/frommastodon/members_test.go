@@ -239,7 +239,7 @@ func TestPushSubscriptionsGoOnWithTheOldKey(t *testing.T) {
 
 func TestNothingBecomesMoreOpen(t *testing.T) {
 	withCommunity(t, func(f *fixture) {
-		f.announces(f.takeOver(), "whose only second factor is a security key 1 [@keyed]", "as with single sign-on 1 [@sso]", "blocks of IP addresses", "turned the bell off 2")
+		f.announces(f.takeOver(), "cannot be decrypted with --env 1 [@keyed]", "before you switch 1 [@sso]", "turned the bell off 2")
 		f.answers([]exchange{
 			{visitor, "GET /api/v1/accounts/" + bob, "locked discoverable", "true false"},
 			{"bob", "GET /api/v1/accounts/verify_credentials", "source.privacy", "private"},

@@ -15,12 +15,17 @@ import (
 
 func domainTables() []table {
 	return []table{{
-		name: "rules for domains", needs: "domain_blocks", keys: `domain_blocks`, build: from((*Migration).domainRule),
+		name: "rules for domains", needs: "domain_blocks", keys: `domain_blocks`, skips: orphans,
+		excludes: repeats("domain_blocks", "lower(domain)", "severity is distinct from 1", "severity", "reject_media is not true"), build: from((*Migration).domainRule),
 		query: `select id, created_at, domain, severity, reject_media, reject_reports, private_comment, public_comment, obfuscate from domain_blocks where {{chunk "id"}}`,
 	}, {
-		name: "allowed domains", needs: "domain_allows", keys: `domain_allows`, build: from((*Migration).domainRule),
+		name: "allowed domains", needs: "domain_allows", keys: `domain_allows`, skips: "that are also blocked", excludes: repeats("domain_allows", "lower(domain)"), build: from((*Migration).domainRule),
 		query: `select id, created_at, domain, 3 as severity, exists (select from domain_blocks b where ` + withinBlock("b") + `) as exempts
-			from domain_allows a where domain not in (select domain from domain_blocks) and {{chunk "id"}}`,
+			from domain_allows a where not exists (select from domain_blocks where lower(domain) = lower(a.domain)) and {{chunk "id"}}`,
+	}, {
+		name: "relays", needs: "relays.follow_activity_id", keys: `relays`, skips: "that are turned off, or have rejected the server", build: from((*Migration).relay),
+		excludes: repeats("relays where state in (1, 2)", "inbox_url"),
+		query:    `select id, created_at, inbox_url as inbox, follow_activity_id as follow, state = 2 as accepted from relays where state in (1, 2) and {{chunk "id"}}`,
 	}}
 }
 
@@ -61,8 +66,26 @@ func (*Migration) domainRule(in domainRule, r *record) error {
 	return nil
 }
 
+func (m *Migration) relay(in struct {
+	Created       stamp `json:"created_at"`
+	Inbox, Follow string
+	Accepted      bool
+}, r *record,
+) error {
+	if https(in.Inbox) == "" {
+		return leftOut("without an https URL")
+	}
+	relay := schema.Relay{Inbox: in.Inbox, Follow: cmp.Or(https(in.Follow), "https://"+m.cfg.Env.Domain+"/actor#follows/"+r.name())}
+	relay.Relay = social.Relay{ID: r.idWith(social.Operators, in.Created), URL: in.Inbox, Handshake: social.RelayMastodon, State: social.RelayPending, CreatedAt: in.Created.Time}
+	if in.Accepted {
+		relay.State = social.RelayAccepted
+	}
+	r.own(relay.Put())
+	return nil
+}
+
 // numberedRules are the community's rules with their positions, which are their ids here.
-const numberedRules = `(select id, text, row_number() over (order by priority, id) as position from rules where deleted_at is null) rules`
+const numberedRules = `(select id, text, {{column "rules" "rules" "hint" "null"}}::text as hint, row_number() over (order by priority, id) as position from rules where deleted_at is null) rules`
 
 // casework is a record about an account, by a reporter or a moderator.
 type casework struct {
@@ -77,9 +100,9 @@ func moderator(a accountRef) (id, name string) { return cmp.Or(a.id(), social.Op
 // caseworkTable returns the table of records r about accounts t that still exist.
 func caseworkTable[T any](name, source, rows, columns, joins string, build func(*Migration, T, *record) error) table {
 	return table{
-		name: name, needs: source, keys: source, build: from(build),
+		name: name, needs: source, keys: source, skips: "about accounts that are deleted", build: from(build),
 		query: `select r.id, r.created_at, {{account "a"}} as by, {{account "t"}} as target, ` + columns + ` from ` + rows + ` r join accounts t on t.id = r.target_account_id
-			left join accounts a on a.id = r.account_id ` + joins + ` where (t.domain is not null or t.id in (select account_id from users)) and {{chunk "r.id"}}`,
+			left join accounts a on a.id = r.account_id ` + joins + ` where (t.domain is not null or {{member "t.id"}}) and {{chunk "r.id"}}`,
 	}
 }
 
@@ -87,14 +110,14 @@ func moderationTables() []table {
 	return []table{
 		caseworkTable("reports", "reports", "reports", `r.comment as text, r.category, r.forwarded, r.action_taken_at, {{account "resolver"}} as resolver, {{account "assignee"}} as assignee,
 			(select json_agg(json_build_object('number', position, 'text', text) order by position) from `+numberedRules+` where id = any (r.rule_ids)) as rules,
+			`+outcomeColumn+`,
 			(select json_agg(row({{post "s" "t"}}, left(s.text, 10000)) order by s.id) from statuses s where s.id = any (r.status_ids)) as posts`,
 			`left join accounts resolver on resolver.id = r.action_taken_by_account_id left join accounts assignee on assignee.id = r.assigned_account_id`, (*Migration).complaint),
-		caseworkTable("warnings", "account_warnings", "account_warnings", `r.text, r.action`, "", (*Migration).warning),
 		caseworkTable("notes of moderators", "account_moderation_notes", "account_moderation_notes", `r.content as text`, "", (*Migration).moderationNote),
 		caseworkTable("notes on reports", "report_notes", `(select n.*, target_account_id from report_notes n join reports on reports.id = n.report_id)`,
 			`'On report ' || r.report_id || ': ' || r.content as text`, "", (*Migration).moderationNote),
 		{
-			name: "invitations", needs: "invites", keys: `invites`, build: from((*Migration).invite),
+			name: "invitations", needs: "invites", keys: `invites`, skips: "that no longer work", excludes: repeats("invites", "code"), build: from((*Migration).invite),
 			query: `select r.id, r.code, r.expires_at, r.max_uses - r.uses as left,
 					{{if after 20260319000000}} not exists (select from ` + siteRows("registrations_mode", "open") + `) and not exists (select from user_roles
 						where id in (-99, u.role_id) and permissions & ` + strconv.Itoa(administrator|inviteBypassApproval) + ` <> 0) {{else}} false {{end}} as needs_approval
@@ -103,7 +126,7 @@ func moderationTables() []table {
 					and a.suspended_at is null and {{column "a" "accounts" "requested_deletion_at" "null"}} is null and not a.memorial and a.moved_to_account_id is null and {{chunk "r.id"}}`,
 		},
 		{
-			name: "banned hashtags", needs: "tags", keys: `tags where not usable`, build: from((*Migration).bannedHashtag),
+			name: "banned hashtags", needs: "tags", keys: `tags where not usable`, skips: orphans, excludes: repeats("tags where not usable", "lower(name)"), build: from((*Migration).bannedHashtag),
 			query: `select * from (select id, name, row_number() over (order by id) > ` + strconv.Itoa(social.MaxFilters) + ` as excess from tags where not usable) banned where {{chunk "id"}}`,
 		},
 	}
@@ -117,6 +140,7 @@ type report struct {
 	Resolver, Assignee accountRef
 	Rules              []social.CitedRule
 	Posts              []reportedPost
+	Outcome            *strike
 }
 
 type reportedPost struct {
@@ -140,16 +164,19 @@ func (*Migration) complaint(in report, r *record) error {
 		in.Posts = []reportedPost{{}}
 	}
 	first := filed.ID
-	for i, p := range in.Posts[:min(len(in.Posts), social.MaxComplained)] {
+	for i, p := range firstOf(r, "reports about more than %d posts", social.MaxComplained, in.Posts) {
 		if filed.Post, filed.Text = p.Post.id(), p.Text; in.Target.isRemote() {
 			filed.Text = activitypub.Text(p.Text, activitypub.TextOptions{})
 		}
 		if i > 0 {
 			filed.ID = social.DerivedID(slotOf(user), in.Created.Time, first, filed.Post)
 		}
-		if !in.Resolved.IsZero() {
+		if in.Resolved.isSet {
 			filed.State, filed.Text = social.ReportResolved, ""
 			filed.Outcome = &social.Action{ID: filed.ID, Action: social.ActDismiss, CreatedAt: in.Resolved.Time, User: user, Username: filed.Username, Report: filed.ID, Reason: "Resolved on Mastodon."}
+			if o := in.Outcome; o != nil {
+				filed.Outcome.Action, filed.Outcome.Reason = o.act(), cmp.Or(o.Text, filed.Outcome.Reason)
+			}
 			filed.Outcome.Moderator, filed.Outcome.ModeratorName = moderator(in.Resolver)
 		}
 		ms := schema.FileReport(filed)
@@ -157,23 +184,6 @@ func (*Migration) complaint(in report, r *record) error {
 		r.own(ms...)
 	}
 	r.numbers(schema.ForeignReport, first)
-	return usable(user)
-}
-
-// warningActs maps the actions of Mastodon's warnings to ours. The others only warn.
-var warningActs = map[int]social.Act{1250: social.ActMarkSensitive, 1500: social.ActRemove, 3000: social.ActSilence, 4000: social.ActSuspend}
-
-func (*Migration) warning(in struct {
-	casework
-	Action int
-}, r *record,
-) error {
-	user := in.Target.id()
-	a := social.Action{ID: r.idWith(user, in.Created), Action: cmp.Or(warningActs[in.Action], social.ActWarn), CreatedAt: in.Created.Time, User: user, Username: in.Target.address(), Reason: in.Text}
-	a.Moderator, a.ModeratorName = moderator(in.By)
-	if r.own(schema.PutAction(a)); !in.Target.isRemote() {
-		r.own(schema.PutActionNotice(a, ""))
-	}
 	return usable(user)
 }
 

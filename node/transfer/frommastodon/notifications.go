@@ -20,9 +20,10 @@ const keptNotifications = `(select n.* from notifications n left join {{floors}}
 
 func notificationTables() []table {
 	return []table{
-		ownedTable("notification policies", "notification_policies", `, r.for_not_following, r.for_not_followers, r.for_new_accounts, r.for_private_mentions, r.for_limited_accounts`, "", (*Migration).policy),
+		ownedTable("notification policies", "notification_policies", `, r.for_not_following, r.for_not_followers, r.for_new_accounts, r.for_private_mentions, r.for_limited_accounts`, "", (*Migration).policy).unique("account_id"),
 		{
-			name: "notifications", needs: "notifications", keys: keptNotifications + ` n`, build: from((*Migration).notification),
+			name: "notifications", needs: "notifications", keys: `notifications`, skips: "that are about something deleted, or are not among a member's newest 1,000", build: from((*Migration).notification),
+			undone: "whose cause was undone, or was a duplicate",
 			query: `select n.id, n.created_at, coalesce(n.type, n.activity_type) as type, n.activity_id, {{column "n" "notifications" "filtered" "false"}} as filtered,
 					{{account "a"}} as account, {{account "actor"}} as actor, case when s.id is not null then {{post "s" "sa"}} end as post,
 					case when p.id is not null then {{post "p" "a"}} end as answers,
@@ -40,13 +41,15 @@ func notificationTables() []table {
 					{{if has "quotes"}} left join quotes q on n.activity_type = 'Quote' and q.id = n.activity_id {{else}} left join (select null::bigint as status_id, null::bigint as quoted_status_id) q on false {{end}}
 					left join reports report on n.activity_type = 'Report' and report.id = n.activity_id left join accounts subject on subject.id = report.target_account_id
 					left join account_warnings warning on n.activity_type = 'AccountWarning' and warning.id = n.activity_id
-					left join statuses s on s.id = coalesce(m.status_id, f.status_id, poll.status_id, status.reblog_of_id, status.id, q.status_id) and s.deleted_at is null
+					left join statuses s on s.id = {{same "statuses" "coalesce(m.status_id, f.status_id, poll.status_id, status.reblog_of_id, status.id, q.status_id)"}} and s.deleted_at is null
 					left join accounts sa on sa.id = s.account_id
 					left join statuses p on p.id = coalesce(q.quoted_status_id, s.in_reply_to_id) and p.account_id = n.account_id and p.deleted_at is null
-				where (s.id is not null or n.activity_type not in ('Mention', 'Favourite', 'Poll', 'Status', 'Quote')) and {{chunk "n.id"}}`,
+				where a.domain is null and (s.id is not null or n.activity_type not in ('Mention', 'Favourite', 'Poll', 'Status', 'Quote'))
+					and (n.activity_type <> 'Follow' or exists (select from follows where id = n.activity_id))
+					and (n.activity_type <> 'FollowRequest' or exists (select from follow_requests where id = n.activity_id)) and {{chunk "n.id"}}`,
 		},
 		{
-			name: "read markers", needs: "markers", keys: `markers`, build: from((*Migration).marker),
+			name: "read markers", needs: "markers", keys: `markers`, skips: "that are empty, or whose member is missing", excludes: repeats("markers", "user_id, timeline", "last_read_id desc"), build: from((*Migration).marker),
 			query: `select r.id, r.timeline, r.last_read_id, r.lock_version, {{account "a"}} as account, {{post "s" "sa"}} as post,
 					case when r.timeline = 'notifications' then (select json_agg(row(id, created_at) order by id desc) from (select id, created_at from notifications
 						where account_id = a.id and id <= r.last_read_id order by id desc limit ` + strconv.Itoa(social.MaxNotifications) + `) n) end as read
@@ -164,6 +167,8 @@ func (*Migration) marker(in marker, r *record) error {
 		}
 		upTo := idWith(user, in.LastRead, append(in.Read, parentRef{})[0].Created)
 		r.own(schema.PutMarker(schema.NotificationRead(user, upTo), schema.EncodeReadMark(read), in.Version))
+	default:
+		return leftOut("of unknown timelines")
 	}
-	return nil
+	return usable(user)
 }

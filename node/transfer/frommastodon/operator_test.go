@@ -142,7 +142,7 @@ func TestALargerCommunityArrivesWhileANodeFails(t *testing.T) {
 		})
 		f.Equal("true", crashed.Load())
 		for _, table := range report.Tables {
-			if want := map[string]int{"posts": 1900, "reposts": 100, "likes": 400, "notifications": 200}[table.Name]; table.Cluster != cmp.Or(want, table.Source) {
+			if want := map[string]int{"posts": 1600, "reposts": 100, "likes": 400, "notifications": 200}[table.Name]; table.Cluster != cmp.Or(want, table.Source) {
 				t.Errorf("%+v, want %d", table, want)
 			}
 		}
@@ -160,7 +160,7 @@ func TestARowThatHasNotArrivedIsADifferenceAndComesWithTheNextRun(t *testing.T) 
 			}
 			return nil
 		})))
-		f.Equal("[{bookmarks that the cluster lacks 1 [1]}]", report.Differences)
+		f.Equal("[{bookmarks that the cluster lacks 1 [1] false}]", report.Differences)
 		f.Equal("bookmarks +1 -0", changes(f.takeOver()))
 	})
 }
@@ -168,7 +168,11 @@ func TestARowThatHasNotArrivedIsADifferenceAndComesWithTheNextRun(t *testing.T) 
 func TestAMissingFileIsAnnouncedAndComesOnceItIsThere(t *testing.T) {
 	withCommunity(t, func(f *fixture) {
 		f.Succeeds(os.Remove(filepath.Join(f.media, facePath)))
-		f.announces(f.takeOver(), "missing from --media 1 ["+strings.TrimPrefix(facePath, "/system/"))
+		for range 2 {
+			report := f.takeOver(oneChunk)
+			f.announces(report, "missing from --media 1 ["+strings.TrimPrefix(facePath, "/system/"))
+			f.Equal("true", report.Seconds < 60) // of virtual time: it is not retried
+		}
 		f.addFile(facePath)
 		f.Equal("1 "+facePath, f.takeOver().Files, f.ask(visitor, "GET "+facePath).Body)
 	})
@@ -193,11 +197,12 @@ func TestWhatCannotSucceedIsRefusedBeforeAnythingIsWritten(t *testing.T) {
 		refused("not Mastodon's", func(cfg *frommastodon.Config) {
 			cfg.Database = strings.Replace(cfg.Database, "/postgres?", "/template1?", 1)
 		})
-		for version, want := range map[string]string{"20221104133904": "Mastodon 4.0", "20990101000000": "newer than Mastodon 4.7"} {
-			f.exec("update schema_migrations set version = " + version)
-			refused(want)
-		}
-		f.exec("update schema_migrations set version = 20221206114142")
+		f.exec("update schema_migrations set version = 20221104133904")
+		refused("Mastodon 4.0")
+		f.exec("update schema_migrations set version = 20990101000000; alter table statuses rename visibility to audience")
+		refused("visibility")
+		f.exec("alter table statuses rename audience to visibility")
+		f.announces(f.takeOver(dryRun), "20990101000000")
 		media := f.media
 		f.media = t.TempDir()
 		refused("--media does not have Mastodon's files")

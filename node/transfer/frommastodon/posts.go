@@ -22,9 +22,9 @@ const reportedColumn = `{{if has "status_stats.untrusted_favourites_count"}} (se
 			'members', (select count(*) from favourites join users using (account_id) where status_id = s.id)),
 		'reposts', json_build_object('reported', untrusted_reblogs_count,
 			'members', (select count(*) from statuses where reblog_of_id = s.id and local and visibility < 2 and deleted_at is null)))
-	from status_stats where status_id = s.id and a.domain is not null and (untrusted_favourites_count > 0 or untrusted_reblogs_count > 0)) {{else}} null {{end}} as reported`
+	from status_stats where status_id = s.id and a.domain is not null and (untrusted_favourites_count > 0 or untrusted_reblogs_count > 0) order by id limit 1) {{else}} null {{end}} as reported`
 
-var postQuery = `select s.id, {{post "s" "a"}} as post, s.text, s.spoiler_text as warning, s.sensitive, a.sensitized_at is not null as marked, s.visibility, s.language,
+var postQuery = `select s.id, {{post "s" "a"}} as post, s.text, s.spoiler_text as warning, s.sensitive, {{column "s" "statuses" "content_type" "null"}} as format, coalesce(s.visibility, -1) as visibility, s.language,
 		s.url, s.edited_at as edited, s.reply and s.in_reply_to_account_id is distinct from a.id as answers_other,
 		{{column "s" "statuses" "local_only" "null"}} as local_only, {{column "s" "statuses" "quote_approval_policy" "null"}} as quote_policy,
 		s.ordered_media_attachment_ids as media_order, media.all as media, mentions.all as mentions, edits.all as edits, pin.at as pinned, hashtags.all as hashtags,
@@ -35,26 +35,27 @@ var postQuery = `select s.id, {{post "s" "a"}} as post, s.text, s.spoiler_text a
 			case when a.domain is not null then (select json_agg(row(account_id, choice) order by id) from poll_votes where poll_id = poll.id) end) end as poll,
 		` + reportedColumn + `,
 		` + emojiIn(`s.text || ' ' || s.spoiler_text`) + `
-	from statuses s join accounts a on a.id = s.account_id left join polls poll on poll.id = s.poll_id
-		left join statuses p on p.id = s.in_reply_to_id and p.deleted_at is null and p.reblog_of_id is null left join accounts pa on pa.id = p.account_id
+	from statuses s left join accounts a on a.id = s.account_id left join polls poll on poll.id = s.poll_id` + wantedJoin + `
+		left join statuses p on p.id = {{same "statuses" "s.in_reply_to_id"}} and p.id <> s.id and p.deleted_at is null and p.reblog_of_id is null left join accounts pa on pa.id = p.account_id
 		left join (select status_id, min(created_at) as at from status_pins where {{chunk "status_id"}} group by 1) pin on pin.status_id = s.id
 		left join (select status_id, json_agg(` + mediaColumn + ` order by m.id) as all from media_attachments m where {{chunk "status_id"}} group by 1) media on media.status_id = s.id
 		left join (select status_id, json_agg(row({{account "ma"}}, ma.url, m.silent) order by m.id) as all from mentions m join accounts ma on ma.id = m.account_id
 			where {{chunk "status_id"}} group by 1) mentions on mentions.status_id = s.id
-		left join (select status_id, json_agg(row(created_at, text, spoiler_text, sensitive, ordered_media_attachment_ids, poll_options) order by id) as all from status_edits
+		left join (select status_id, json_agg(row(created_at, text, spoiler_text, sensitive, ordered_media_attachment_ids, poll_options,
+			{{column "e" "status_edits" "content_type" "null"}}) order by id) as all from status_edits e
 			where {{chunk "status_id"}} group by 1) edits on edits.status_id = s.id
 		left join (select status_id, json_agg(coalesce(nullif(t.display_name, ''), t.name) order by t.id) as all from statuses_tags join tags t on t.id = tag_id
 			where {{chunk "status_id"}} group by 1) hashtags on hashtags.status_id = s.id and a.domain is not null
 		{{if has "quotes"}} left join quotes q on q.status_id = s.id and q.state = 1
-			left join statuses qs on qs.id = q.quoted_status_id and qs.deleted_at is null left join accounts qa on qa.id = qs.account_id {{end}}
-	where s.deleted_at is null and s.reblog_of_id is null and {{chunk "s.id"}}`
+			left join statuses qs on qs.id = {{same "statuses" "q.quoted_status_id"}} and qs.deleted_at is null left join accounts qa on qa.id = qs.account_id {{end}}
+	where s.deleted_at is null and s.reblog_of_id is null and ` + isKept + ` and {{chunk "s.id"}}`
 
 // A post is listed under the one that it replies to or quotes, and fan-out would take that for deleted if it is
 // not there yet. So the author post rows of such posts are written after all posts.
 func postTables() []table {
 	const live = `statuses where deleted_at is null and reblog_of_id is null`
 	return []table{{
-		name: "posts", needs: "statuses", keys: live, query: postQuery,
+		name: "posts", needs: "statuses", keys: live, skips: expired, excludes: repeatedPosts, query: postQuery,
 		build: from(func(m *Migration, in post, r *record) error {
 			listed, err := m.post(in, r)
 			if !in.isLinked() {
@@ -64,7 +65,7 @@ func postTables() []table {
 		}),
 	}, {
 		name: "replies and quotes", needs: "statuses", keys: live + ` and (in_reply_to_id is not null {{if has "quotes"}} or id in (select status_id from quotes) {{end}})`,
-		query: postQuery + ` and (p.id is not null {{if has "quotes"}} or qs.id is not null {{end}})`,
+		excludes: repeatedPosts, query: postQuery + ` and (p.id is not null {{if has "quotes"}} or qs.id is not null {{end}})`,
 		build: from(func(m *Migration, in post, r *record) error {
 			listed, err := m.post(in, &record{number: r.number})
 			r.add(listed)
@@ -92,31 +93,33 @@ var never = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // version is a post as it is, or as it was before an edit.
 type version struct {
-	At          stamp    `json:"f1"`
-	Text        string   `json:"f2"`
-	Warning     string   `json:"f3"`
-	Sensitive   bool     `json:"f4"`
-	MediaOrder  []int64  `json:"f5"`
-	PollOptions []string `json:"f6"`
+	At          stamp        `json:"f1"`
+	Text        string       `json:"f2"`
+	Warning     string       `json:"f3"`
+	Sensitive   bool         `json:"f4"`
+	MediaOrder  flat[int64]  `json:"f5"`
+	PollOptions flat[string] `json:"f6"`
+	Format      string       `json:"f7"`
 }
 
 type post struct {
-	Post, Parent      postRef
-	Text, Warning     string
-	Sensitive, Marked bool
-	AnswersOther      bool     `json:"answers_other"`
-	Hashtags          []string // that a remote post declares
-	Visibility        int
-	Language, URL     string
-	Edited, Pinned    stamp
-	LocalOnly         bool    `json:"local_only"` // in some forks
-	QuotePolicy       *int    `json:"quote_policy"`
-	MediaOrder        []int64 `json:"media_order"`
-	Media             []attachment
-	Edits             []version // all versions, if there are several
-	Emoji             remoteEmoji
-	Reported          schema.PostTotals
-	Mentions          []struct {
+	Post, Parent   postRef
+	Text, Warning  string
+	Sensitive      bool
+	Format         string   // the media type of Text, in some forks
+	AnswersOther   bool     `json:"answers_other"`
+	Hashtags       []string // that a remote post declares
+	Visibility     int
+	Language, URL  string
+	Edited, Pinned stamp
+	LocalOnly      bool        `json:"local_only"` // in some forks
+	QuotePolicy    *int        `json:"quote_policy"`
+	MediaOrder     flat[int64] `json:"media_order"`
+	Media          []attachment
+	Edits          []version // all versions, if there are several
+	Emoji          remoteEmoji
+	Reported       schema.PostTotals
+	Mentions       []struct {
 		Account accountRef `json:"f1"`
 		URL     string     `json:"f2"`
 		Silent  bool       `json:"f3"`
@@ -127,13 +130,13 @@ type post struct {
 		Post     postRef `json:"f3"`
 	}
 	Poll *struct {
-		Number     int64    `json:"f1"`
-		Options    []string `json:"f2"`
-		Multiple   bool     `json:"f3"`
-		HideTotals bool     `json:"f4"`
-		Expires    stamp    `json:"f5"`
-		Votes      []int    `json:"f6"`
-		Voters     int      `json:"f7"`
+		Number     int64        `json:"f1"`
+		Options    flat[string] `json:"f2"`
+		Multiple   bool         `json:"f3"`
+		HideTotals bool         `json:"f4"`
+		Expires    stamp        `json:"f5"`
+		Votes      flat[int]    `json:"f6"`
+		Voters     int          `json:"f7"`
 		// Ballots are members' votes in a remote poll.
 		Ballots []struct {
 			Voter  int64 `json:"f1"`
@@ -192,14 +195,49 @@ func quotePolicyOf(flags int) social.QuotePolicy {
 	return social.QuoteNobody
 }
 
+// fit shortens a post that could not be stored.
+func (in *post) fit(r *record) {
+	r.shorten("posts", maxText, &in.Text)
+	r.shorten("posts", maxText/10, &in.Warning)
+	if in.Visibility > 3 || in.Visibility < 0 {
+		r.note("limited posts, and those with an unknown visibility, become direct posts to their audience")
+	}
+	in.Mentions = firstOf(r, "posts with more than %d mentions", 500, in.Mentions)
+	in.Media = firstOf(r, "posts with more than %d attachments", 50, ordered(in.Media, in.MediaOrder))
+	for i := range in.Media {
+		r.shorten("posts", 80_000/max(len(in.Media), 2), &in.Media[i].Description)
+	}
+	slices.Reverse(in.Edits)
+	in.Edits = firstOf(r, "posts with more than %d versions", 100, in.Edits)
+	slices.Reverse(in.Edits)
+	for i := range in.Edits {
+		r.shorten("posts", maxText, &in.Edits[i].Text)
+	}
+	if in.Poll != nil && !in.Post.Author.isRemote() {
+		in.Poll.Options = firstOf(r, "posts with more than %d options in their poll", social.MaxOptions, in.Poll.Options)
+	}
+}
+
+// noteCuts reports what the limits for other servers' posts have taken from one.
+func (in post) noteCuts(r *record, made posts.RemotePost) {
+	switch {
+	case isFormatted(in.Format) && strings.HasSuffix(made.Text, "…") && !strings.Contains(in.Text, "…"):
+		r.note("shortened: long posts in Markdown or HTML")
+	case made.Origin != nil && (len(made.Files) < len(in.Media) || made.Poll == nil && in.Poll != nil):
+		r.note("shortened: posts of other servers whose poll or attachments are not valid here")
+	}
+}
+
 // post adds the rows of a post, except its author post row, which it returns.
 func (m *Migration) post(in post, r *record) (listed store.Mutation, _ error) {
 	id, author := in.Post.id(), in.Post.Author
 	if err := usable(id); err != nil {
 		return listed, err
 	}
+	in.fit(r)
 	r.undoWith(schema.PostRemoval(author.id(), id)...)
-	current := m.version(in, version{Text: in.Text, Warning: in.Warning, Sensitive: in.Sensitive})
+	current := m.version(in, version{Text: in.Text, Warning: in.Warning, Sensitive: in.Sensitive, Format: in.Format})
+	in.noteCuts(r, current)
 	p := &current.Post
 	p.ID, p.Author, p.Visibility, p.LocalOnly = id, author.id(), r.narrow(visibilityOf(in.Visibility), in.LocalOnly), in.LocalOnly
 	p.CreatedAt, p.EditedAt = cmp.Or(in.Post.Created.Time, social.TimeOf(id)), in.Edited.orNil()
@@ -218,23 +256,21 @@ func (m *Migration) post(in post, r *record) (listed store.Mutation, _ error) {
 	if p.Visibility == social.Followers {
 		p.To = p.Mentions
 	}
-	var attached record
+	attached := record{number: r.number}
 	attached.addMedia(&current, in)
 	ms := posts.Whole(current, m.earlierVersions(in, current.Post), m.began)
 	listed = ms[1]
 	ms = slices.Delete(ms, 1, 2)
-	if in.Marked && len(p.Media) > 0 {
-		ms[0].Fields = append(ms[0].Fields, schema.Flag(schema.FieldMarked, true))
-	}
 	if totals := in.totals(*p); totals != (schema.PostTotals{}) {
 		ms[0].Fields = append(ms[0].Fields, schema.TotalsField(totals))
 	}
-	if !in.Pinned.IsZero() {
+	if in.Pinned.isSet {
 		ms[0].Fields = append(ms[0].Fields, schema.Flag(schema.FieldPinned, true))
 		ms = append(ms, store.Mutation{Key: schema.Pinned(p.Author, id), Op: store.Put, Fields: []store.FieldValue{schema.Time(schema.FieldSince, in.Pinned.Time)}})
 	}
 	r.addPostRows(*p, append(ms, attached.Rows...))
-	r.files, r.undo = attached.files, append(r.undo, attached.undo...)
+	attached.Rows = nil
+	r.include(attached)
 	for _, mention := range in.Mentions {
 		if !in.LocalOnly {
 			r.addReader(in.Post, mention.Account)
@@ -299,9 +335,11 @@ func (m *Migration) version(in post, v version) posts.RemotePost {
 		users[strings.ToLower(mention.Account.address())] = mention.Account.id()
 	}
 	p.Entities = text.ResolveAddresses(p.Text, text.Entities(p.Text, m.cfg.Env.Domain, m.cfg.Env.handleDomain), users)
+	if isFormatted(v.Format) {
+		m.format(&p, v.Format, in.mentioned())
+	}
 	if poll := in.Poll; poll != nil {
-		options := poll.Options[:min(len(poll.Options), social.MaxOptions)]
-		p.Poll = (&social.NewPoll{Options: options, Multiple: poll.Multiple, HideTotals: poll.HideTotals, EndsAt: cmp.Or(poll.Expires.Time, never)}).Poll()
+		p.Poll = (&social.NewPoll{Options: poll.Options, Multiple: poll.Multiple, HideTotals: poll.HideTotals, EndsAt: cmp.Or(poll.Expires.Time, never)}).Poll()
 	}
 	return posts.RemotePost{Post: p}
 }
@@ -326,7 +364,10 @@ func (m *Migration) remoteVersion(in post, v version) posts.RemotePost {
 			o.Poll.Options = append(o.Poll.Options, activitypub.Option{Name: name, Votes: pick(i+1, append([]int{0}, poll.Votes...)...)})
 		}
 	}
-	var mentioned []social.User
+	return m.translator.Post(o, in.mentioned())
+}
+
+func (in post) mentioned() (mentioned []social.User) {
 	for _, mention := range in.Mentions {
 		a := mention.Account
 		u := social.User{ID: a.id(), Username: a.address()}
@@ -337,7 +378,7 @@ func (m *Migration) remoteVersion(in post, v version) posts.RemotePost {
 			mentioned = append(mentioned, u)
 		}
 	}
-	return m.translator.Post(o, mentioned)
+	return mentioned
 }
 
 // earlierVersions returns the versions of a post before the current one, oldest first.

@@ -16,7 +16,7 @@ import (
 const preferenceColumns = `{{column "u" "users" "settings" "null"}}::text as settings, {{if has "settings.thing_id"}} old.settings {{else}} null {{end}} as old_settings,
 	(` + siteSettings + ` and var in ('noindex', 'norss', 'default_federation', 'hide_followers_count', 'profile_directory')) as site_settings`
 
-const preferenceJoin = ` {{if has "settings.thing_id"}} left join (select thing_id, json_object_agg(var, value order by var) as settings from settings
+const preferenceJoin = ` {{if has "settings.thing_id"}} left join (select thing_id, json_object_agg(var, value order by var, id) as settings from settings
 	where thing_type = 'User' and (var like 'default%' or var in ('noindex', 'norss', 'interactions', 'hide_network', 'hide_followers_count', 'display_media'))
 	group by 1) old on old.thing_id = u.id {{end}} `
 
@@ -95,7 +95,7 @@ func (r *record) postingDefaults(in member, p preferences) []store.FieldValue {
 	language, _ := social.ParseLanguage(textOf(p["default_language"]))
 	return set(
 		schema.Text(schema.FieldDefaultVisibility, string(visibility)), schema.Text(schema.FieldDefaultLanguage, language),
-		schema.Flag(schema.FieldDefaultSensitive, isOn(p["default_sensitive"]) || in.Sensitized), schema.Flag(schema.FieldDefaultLocalOnly, p.isLocalOnly()),
+		schema.Flag(schema.FieldDefaultSensitive, isOn(p["default_sensitive"])), schema.Flag(schema.FieldDefaultLocalOnly, p.isLocalOnly()),
 		schema.Text(schema.FieldDefaultQuotePolicy, string(p.quotePolicy())),
 	)
 }

@@ -22,9 +22,9 @@ type owned struct {
 // ownedTable returns the table of a member's records r. joins may add the tables of further columns.
 func ownedTable[T any](name, source, columns, joins string, build func(*Migration, T, *record) error) table {
 	return table{
-		name: name, needs: source, keys: source, build: from(build),
+		name: name, needs: source, keys: source, skips: orphans, build: from(build),
 		query: `select r.id, {{column "r" "` + source + `" "created_at" "null"}} as created_at, {{account "a"}} as account` + columns + `
-			from ` + source + ` r join accounts a on a.id = r.account_id ` + joins + ` where a.domain is null and a.id > 0 and {{chunk "r.id"}}`,
+			from ` + source + ` r join accounts a on a.id = r.account_id ` + joins + ` where a.domain is null and a.id > 0 and {{member "a.id"}} and {{chunk "r.id"}}`,
 	}
 }
 
@@ -47,16 +47,16 @@ type part struct {
 // partTable returns the table of the parts r of the lists or filters p.
 func partTable(name, source, parents, column, columns, joins string, build func(in part, user string, r *record) error) table {
 	return table{
-		name: name, needs: source, keys: source,
+		name: name, needs: source, keys: source, skips: orphans,
 		query: `select r.id, {{column "r" "` + source + `" "created_at" "null"}} as created_at, {{account "a"}} as account, row(p.id, p.created_at) as parent` + columns + `
-			from ` + source + ` r join ` + parents + ` p on p.id = r.` + column + ` join accounts a on a.id = p.account_id ` + joins + ` where {{chunk "r.id"}}`,
+			from ` + source + ` r join ` + parents + ` p on p.id = r.` + column + ` join accounts a on a.id = p.account_id ` + joins + ` where a.domain is null and {{member "a.id"}} and {{chunk "r.id"}}`,
 		build: from(func(_ *Migration, in part, r *record) error { return build(in, in.Account.id(), r) }),
 	}
 }
 
 // filterID returns the id of a filter. It is a moment earlier than that of a keyword with the same number and time.
 func filterID(user string, f parentRef) string {
-	return idWith(user, f.Number, stamp{f.Created.Add(-time.Millisecond)})
+	return idWith(user, f.Number, stamp{Time: f.Created.Add(-time.Millisecond)})
 }
 
 func (r *record) addFilterPart(kind schema.ForeignKind, user, filter, id string, content any) {
@@ -65,13 +65,13 @@ func (r *record) addFilterPart(kind schema.ForeignKind, user, filter, id string,
 }
 
 func readerTables() []table {
-	const tag = `join tags t on t.id = r.tag_id`
+	const tag, sameTag = `join tags t on t.id = r.tag_id`, `account_id, (select lower(min(name)) from tags where id = tag_id)`
 	return []table{
 		ownedTable("lists", "lists", `, r.title, r.replies_policy, {{column "r" "lists" "exclusive" "false"}} or {{column "r" "lists" "is_exclusive" "false"}} as exclusive`, "", (*Migration).list),
 		partTable("members of lists", "list_accounts", "lists", "list_id", `, {{account "m"}} as member`, `join accounts m on m.id = r.account_id`, func(in part, user string, r *record) error {
 			r.put(schema.ListMember(user, idWith(user, in.Parent.Number, in.Parent.Created), in.Member.id()), nil, schema.ForeignPosition(in.Member.Number))
 			return usable(in.Member.id())
-		}),
+		}).unique(`list_id, {{same "accounts" "account_id"}}`),
 		ownedTable("filters", "custom_filters", `, r.phrase, r.context, r.action, r.expires_at`, "", (*Migration).filter),
 		partTable("keywords of filters", "custom_filter_keywords", "custom_filters", "custom_filter_id", `, r.keyword, r.whole_word`, "", func(in part, user string, r *record) error {
 			k := social.FilterKeyword{ID: r.idWith(user, in.Created), Keyword: in.Keyword, WholeWord: in.WholeWord && text.NewPhrases([]string{in.Keyword}).Len() > 0}
@@ -91,26 +91,30 @@ func readerTables() []table {
 			r.put(schema.MutedThread(in.Account.id(), in.Post.id()), nil)
 			r.flag(in.Account.id(), schema.FieldFilters)
 			return usable(in.Post.id())
-		}),
-		ownedTable("followed hashtags", "tag_follows", `, t.name`, tag, func(_ *Migration, in hashtag, r *record) error {
-			r.put(schema.FollowedTag(in.Account.id(), social.FoldTag(in.Name)), nil, r.position())
+		}).unique("account_id, conversation_id"),
+		ownedTable("followed hashtags", "tag_follows", `, t.name, t.display_name as spelling`, tag, func(_ *Migration, in hashtag, r *record) error {
+			folded := social.FoldTag(in.Name)
+			if social.FoldTag(in.Spelling) != folded {
+				in.Spelling = in.Name
+			}
+			r.put(schema.FollowedTag(in.Account.id(), folded), nil, r.position(), schema.Text(schema.FieldTagSpelling, in.Spelling))
 			r.flag(in.Account.id(), schema.FieldFollowsTags)
 			return in.check()
-		}),
-		ownedTable("featured hashtags", "featured_tags", `, coalesce(r.name, t.display_name, t.name) as name`, tag, func(_ *Migration, in hashtag, r *record) error {
+		}).unique(sameTag),
+		ownedTable("featured hashtags", "featured_tags", `, coalesce(nullif(r.name, ''), nullif(t.display_name, ''), t.name) as name`, tag, func(_ *Migration, in hashtag, r *record) error {
 			user, folded := in.Account.id(), social.FoldTag(in.Name)
 			r.put(schema.FeaturedTag(user, folded), nil, schema.Text(schema.FieldSpelling, strings.TrimPrefix(in.Name, "#")))
 			r.own(oldids.PutShown(user, folded, r.number))
 			r.numbers(schema.ForeignFeaturedTag, folded)
 			return in.check()
-		}),
-		scheduledTable(), uploadTable(),
+		}).unique(sameTag),
+		scheduledTable(), uploadTable(), deletionTable(),
 	}
 }
 
 type hashtag struct {
 	owned
-	Name string
+	Name, Spelling string
 }
 
 func (in hashtag) check() error {
@@ -140,7 +144,7 @@ func (*Migration) list(in list, r *record) error {
 type filter struct {
 	owned
 	Phrase  string
-	Context []social.FilterContext
+	Context flat[social.FilterContext]
 	Action  int
 	Expires stamp `json:"expires_at"`
 }

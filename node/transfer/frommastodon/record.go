@@ -1,13 +1,12 @@
 package frommastodon
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
@@ -21,21 +20,38 @@ import (
 type table struct {
 	name  string // for the operator, and on disk
 	needs string // a table of Mastodon, without which there are none
-	keys  string // what follows FROM in a query for the id of at least every record
+	keys  string // what follows FROM in a query for the id of every row that could be a record
 	query string // for the records in a chunk. Its column id has their numbers
 	build func(m *Migration, json []byte, r *record) error
+
+	// skips says which of the keys the query leaves out. It is empty if another table accounts for them.
+	skips string
+	// excludes, unless it is empty, is a query for the conflicts among the rows.
+	excludes string
+	// undone, unless it is empty, says which records fan-out removes by itself. It is no difference if they are missing.
+	undone string
 
 	hasSecrets bool // its rows depend on the environment's secrets
 	isLive     bool // its records take effect by themselves, so they wait until Mastodon has stopped
 
-	chunks []*chunk
-	count  Count
+	conflicts conflicts
+	chunks    []*chunk
+	count     Count
+}
+
+// orphans is the usual table.skips.
+const orphans = "that belong to something that is deleted or missing"
+
+// unique adds that rows of the table's keys should differ in some columns: see repeats.
+func (t table) unique(columns string, order ...string) table {
+	t.excludes = repeats(t.keys, columns, order...)
+	return t
 }
 
 // tables returns all kinds of record. Each comes after those that it refers to.
-func tables() []table {
+func tables(env Env) []table {
 	return slices.Concat(domainTables(), accountTables(), appTables(), relationTables(), postTables(), markTables(), readerTables(),
-		conversationTables(), moderationTables(), communityTables(), notificationTables())
+		conversationTables(), moderationTables(), decisionTables(), signUpTables(env), communityTables(), notificationTables())
 }
 
 // from returns the build function for records that are decoded as a T.
@@ -65,24 +81,25 @@ type leftOut string
 
 func (l leftOut) Error() string { return string(l) }
 
-const errUnusable = leftOut("that involve an account or a post without an https URI")
+const errUnusable = leftOut("that involve an account or a post that is deleted or has no https URI")
 
 // maxRow is the size of the largest row that fits in a write.
 const maxRow = store.MaxWrite - 8<<10
 
-func (m *Migration) convert(t *table, in row) (*record, error) {
+// convert never fails: a record that cannot come is left out, with a note.
+func (m *Migration) convert(t *table, in row) *record {
 	r := &record{number: in.number}
 	err := t.build(m, in.json, r)
-	if err == nil && slices.ContainsFunc(r.Rows, func(m store.Mutation) bool { return bulkimport.Size(m) > maxRow }) {
-		err = leftOut("that are larger than 250 KB")
+	isLarge := func(m store.Mutation) bool { return bulkimport.Size(m) > maxRow || len(m.Key.Sort) > store.MaxSort }
+	if err == nil && (slices.ContainsFunc(r.Rows, isLarge) || sizeOf(r.Record) > takeover.MaxRequest-requestBytes) {
+		err = leftOut("that are too large")
 	}
-	if why, ok := errors.AsType[leftOut](err); ok {
-		return &record{isLeftOut: true, notes: []Note{noteOn(r.name(), "left out: "+t.name+" "+string(why))}}, nil
+	if err == nil {
+		r.notes = slices.CompactFunc(r.notes, func(a, b Note) bool { return a.Text == b.Text && slices.Equal(a.Examples, b.Examples) })
+		return r
 	}
-	if err != nil {
-		return nil, fmt.Errorf("convert number %d of the %s: %w", in.number, t.name, err)
-	}
-	return r, nil
+	why, _ := errors.AsType[leftOut](err)
+	return &record{isLeftOut: true, notes: []Note{noteOnRows("left out: "+t.name+" "+string(cmp.Or(why, "with a value of an unexpected type")), in.number)}}
 }
 
 // name returns the number as a text.
@@ -97,6 +114,11 @@ func (r *record) own(ms ...store.Mutation) {
 		r.add(m)
 		r.undoWith(store.Mutation{Key: m.Key, Op: store.Remove})
 	}
+}
+
+// include adds what was gathered apart, because it must not be the record's first row.
+func (r *record) include(part record) {
+	r.Rows, r.undo, r.files, r.notes = append(r.Rows, part.Rows...), append(r.undo, part.undo...), append(r.files, part.files...), append(r.notes, part.notes...)
 }
 
 // put is own for a new row.
@@ -140,47 +162,15 @@ func set(fields ...store.FieldValue) []store.FieldValue {
 	return slices.DeleteFunc(fields, func(f store.FieldValue) bool { return len(f.Value) == 0 })
 }
 
-// stamp is a time in the database, to the millisecond. It is zero if it is null, or not between the years 1970 and 9999.
-type stamp struct{ time.Time }
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (s *stamp) UnmarshalJSON(data []byte) error {
-	if at, err := time.Parse(`"2006-01-02T15:04:05"`, string(data)); err == nil && at.Unix() > 0 {
-		s.Time = at.Truncate(time.Millisecond)
-	}
-	return nil
-}
-
-func (s stamp) orNil() *time.Time {
-	if s.IsZero() {
-		return nil
-	}
-	return &s.Time
-}
-
-// loose is a value that Mastodon has stored as an app sent it: as a string, a number or a boolean.
-type loose string
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (l *loose) UnmarshalJSON(data []byte) error {
-	if json.Unmarshal(data, (*string)(l)) != nil {
-		*l = loose(data)
-	}
-	return nil
-}
-
-func (l loose) isTrue() bool {
-	return !slices.Contains([]string{"", "0", "f", "false", "off"}, strings.ToLower(string(l)))
-}
-
 // accountRef is what the template function account returns. It is zero after an outer join.
 type accountRef struct {
-	Number   int64  `json:"f1"`
-	Created  stamp  `json:"f2"`
-	Username string `json:"f3"`
-	Domain   string `json:"f4"`
-	URI      string `json:"f5"`
-	Scheme   int    `json:"f6"` // 1 if a member's URI has the number, not the name
+	Number    int64  `json:"f1"`
+	Created   stamp  `json:"f2"`
+	Username  string `json:"f3"`
+	Domain    string `json:"f4"`
+	URI       string `json:"f5"`
+	Scheme    int    `json:"f6"` // 1 if a member's URI has the number, not the name
+	IsDeleted bool   `json:"f7"` // it is local, and Mastodon keeps only its name and what was reported
 }
 
 func (a accountRef) isRemote() bool { return a.Domain != "" }
@@ -190,7 +180,7 @@ func (a accountRef) id() string {
 	switch {
 	case a.isRemote() && activitypub.Host(a.URI) != "":
 		return social.RemoteID(a.URI)
-	case a.isRemote() || a.Number <= 0:
+	case a.isRemote() || a.Number <= 0 || a.IsDeleted:
 		return ""
 	}
 	return social.ForeignID(social.NameSlot(strconv.FormatInt(a.Number, 10)), a.Number, a.Created.Time)

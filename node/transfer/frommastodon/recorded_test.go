@@ -13,6 +13,7 @@ import (
 
 	"github.com/pquerna/otp/totp"
 
+	"grapevine/services/social"
 	"grapevine/testnet/testenv"
 )
 
@@ -29,12 +30,19 @@ func recordedPaths(route string) string {
 	case "markers":
 		return "home.last_read_id home.version"
 	case "followed_tags":
-		return "url following"
+		return "name url following"
 	}
 	return "id acct url locked note avatar header fields.name title phrase context"
 }
 
-func TestAppsAndServersGetWhatARealMastodonAnswered(t *testing.T) {
+type recordedLogins struct {
+	Tokens, Env map[string]string
+	Secret      string   `json:"carol_totp"`
+	BackupCodes []string `json:"carol_backup_codes"`
+}
+
+// withRecorded runs a test with the database and the files of a real Mastodon.
+func withRecorded(t *testing.T, test func(*fixture, recordedLogins)) {
 	testenv.StartsProcesses(t)
 	dir := cmp.Or(os.Getenv("MASTODON_SERVER"), "../../../../shared/data/mastodon-server")
 	tables, err := exec.CommandContext(t.Context(), "python3", dir+"/to_sql.py").Output()
@@ -42,19 +50,22 @@ func TestAppsAndServersGetWhatARealMastodonAnswered(t *testing.T) {
 		t.Skipf("set MASTODON_SERVER to the directory with a real server's data: %v", err)
 	}
 	simulateAt(t, "https://old.test", func(f *fixture) {
-		var logins struct {
-			Tokens, Env map[string]string
-			Secret      string   `json:"carol_totp"`
-			BackupCodes []string `json:"carol_backup_codes"`
-		}
-		var answers map[string]map[string]any
+		var logins recordedLogins
 		f.Succeeds(json.Unmarshal(must(os.ReadFile(dir+"/logins.json")), &logins))
-		f.Succeeds(json.Unmarshal(must(os.ReadFile(dir+"/answers.json")), &answers))
 		f.env, f.media = "", dir
 		for name, value := range logins.Env {
 			f.env += fmt.Sprintf("%s=%s\n", name, value)
 		}
 		f.exec(string(tables) + "update scheduled_statuses set scheduled_at = now() + interval '1 day'")
+		test(f, logins)
+	})
+}
+
+func TestAppsAndServersGetWhatARealMastodonAnswered(t *testing.T) {
+	withRecorded(t, func(f *fixture, logins recordedLogins) {
+		var answers map[string]map[string]any
+		f.Succeeds(json.Unmarshal(must(os.ReadFile(f.media+"/answers.json")), &answers))
+		f.Succeeds(f.Operator().ChangeSettings(f.T.Context(), social.SettingsPatch{RemoteDays: new(36500)}))
 		f.Equal("false", strings.Contains(fmt.Sprint(f.takeOver().Notes), "unknown"))
 
 		for _, name := range []string{"admin", "Alice"} {

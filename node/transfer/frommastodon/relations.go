@@ -2,6 +2,7 @@ package frommastodon
 
 import (
 	"cmp"
+	"strconv"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -16,7 +17,7 @@ type relation struct {
 	URI               string
 	ShowsReposts      bool `json:"show_reblogs"`
 	Notify            bool
-	Languages         []string
+	Languages         flat[string]
 	HideNotifications bool  `json:"hide_notifications"`
 	Expires           stamp `json:"expires_at"`
 	Comment           string
@@ -25,9 +26,9 @@ type relation struct {
 // relationTable returns the table of a relation. target is its column for the other account, and columns are further ones.
 func relationTable(name, source, target, columns string, build func(m *Migration, in relation, user, other string, r *record)) table {
 	return table{
-		name: name, needs: source, keys: source,
+		name: name, needs: source, keys: source, skips: "with an account that is missing, with oneself, or between other servers", excludes: repeats(source, pair("account_id", target), "id desc"),
 		query: `select r.id, r.created_at, {{account "a"}} as account, {{account "t"}} as target` + columns + ` from ` + source + ` r
-			join accounts a on a.id = r.account_id join accounts t on t.id = r.` + target + ` where (a.domain is null or t.domain is null) and a.id > 0 and {{chunk "r.id"}}`,
+			join accounts a on a.id = r.account_id join accounts t on t.id = r.` + target + ` where (a.domain is null or t.domain is null) and a.id > 0 and (a.id <> t.id or ` + strconv.FormatBool(source == "account_notes") + `) and {{chunk "r.id"}}`,
 		build: from(func(m *Migration, in relation, r *record) error {
 			user, other := in.Account.id(), in.Target.id()
 			if err := usable(user, other); err != nil {
@@ -46,6 +47,8 @@ func plainRelation(key func(user, other string) store.Key) func(*Migration, rela
 
 func relationTables() []table {
 	const target, options = "target_account_id", ", r.uri, r.show_reblogs, r.notify, r.languages"
+	blocks := "select " + pair("account_id", target) + " from blocks union all select " + pair(target, "account_id") + " from blocks"
+	const blocked = "between accounts of which one blocks the other"
 	return []table{
 		relationTable("blocks", "blocks", target, ", r.uri", func(m *Migration, in relation, user, other string, r *record) {
 			r.put(schema.Block(user, other), nil, r.position())
@@ -54,15 +57,15 @@ func relationTables() []table {
 		relationTable("follows", "follows", target, options, func(m *Migration, in relation, user, other string, r *record) {
 			r.put(schema.Following(user, other), schema.Quiet, schema.Time(schema.FieldSince, in.Created.Time), r.position())
 			m.addFollow(r, in)
-		}),
+		}).except(blocks, blocked),
 		relationTable("follow requests", "follow_requests", target, options, func(m *Migration, in relation, user, other string, r *record) {
 			r.put(schema.Applied(user, other), nil, r.position())
 			m.addFollow(r, in)
-		}),
+		}).except(blocks, blocked).except("select "+pair("account_id", target)+" from follows", "of accounts that follow already"),
 		relationTable("mutes", "mutes", target, ", r.hide_notifications, r.expires_at", func(_ *Migration, in relation, user, other string, r *record) {
 			mute := schema.PutMute(user, other, social.MuteOptions{ExpiresAt: in.Expires.orNil(), KeepNotifications: !in.HideNotifications})
 			r.put(mute.Key, mute.Value, append(mute.Fields, r.position())...)
-		}),
+		}).unique(pair("account_id", target), "expires_at desc", "hide_notifications is not true"),
 		relationTable("notes on accounts", "account_notes", target, ", r.comment", func(_ *Migration, in relation, user, other string, r *record) {
 			if in.Comment != "" {
 				r.put(schema.AccountNote(user, other), []byte(in.Comment))
@@ -84,7 +87,7 @@ func relationTables() []table {
 			}
 			r.put(schema.DomainBlock(in.Account.id(), domain), nil, r.position())
 			return nil
-		}),
+		}).unique("account_id, lower(domain)"),
 	}
 }
 

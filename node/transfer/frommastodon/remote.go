@@ -44,7 +44,7 @@ func withinBlock(block string) string {
 
 // strictestQuery returns a strictest for each URI in a chunk. The count makes a record change when another row with its URI goes.
 // If an account is limited or suspended with its domain, Mastodon gives it the time of the block.
-var strictestQuery = `select uri, count(*), bool_or(locked) as locked, bool_or(hide_collections) as hide_collections,
+var strictestQuery = `select uri, count(*), bool_or(locked) as locked, min(sensitized_at) as sensitized_at, bool_or(hide_collections) as hide_collections,
 		bool_and(discoverable is true) as discoverable, bool_and({{column "a" "accounts" "indexable" "false"}} is true) as indexable,
 		min(silenced_at) filter (where not domain_silenced) as silenced_at, bool_or(domain_silenced) as domain_silenced,
 		min(suspended_at) filter (where not domain_suspended and suspension_origin is distinct from 1) as suspended_at, bool_or(domain_suspended) as domain_suspended,
@@ -56,11 +56,13 @@ var strictestQuery = `select uri, count(*), bool_or(locked) as locked, bool_or(h
 
 // strictest has the restrictions of all rows with one URI. They are one account here, and any of them may be written last.
 type strictest struct {
+	Count                           int
 	Locked, Discoverable, Indexable bool
 
 	HideCollections bool  `json:"hide_collections"`
 	SilencedAt      stamp `json:"silenced_at"`
 	SuspendedAt     stamp `json:"suspended_at"`
+	SensitizedAt    stamp `json:"sensitized_at"`
 	SuspendedThere  bool  `json:"suspended_there"`
 	DomainSuspended bool  `json:"domain_suspended"`
 	DomainSilenced  bool  `json:"domain_silenced"`
@@ -68,7 +70,7 @@ type strictest struct {
 
 func remoteAccountTable() table {
 	return table{
-		name: "accounts of other servers", needs: "accounts", keys: `accounts where domain is not null`, build: from((*Migration).remoteAccount),
+		name: "accounts of other servers", needs: "accounts", keys: `accounts where domain is not null`, skips: orphans, build: from((*Migration).remoteAccount),
 		query: `select ` + profileColumns + `, a.url, a.inbox_url, a.shared_inbox_url, a.outbox_url, a.followers_url, a.featured_collection_url, a.public_key,
 				{{column "a" "accounts" "following_url" "null"}} as following_url, row_to_json(strictest) as strictest,
 				stats.followers_count, stats.following_count, stats.statuses_count, followers.count as local_followers,
@@ -128,11 +130,19 @@ func (m *Migration) remoteAccount(in remoteAccount, r *record) error {
 	if in.Account.id() == "" {
 		return leftOut("without an https URI")
 	}
+	if in.fit(r); in.Strictest.Count > 1 {
+		r.note("merged: accounts of other servers that have the same URI")
+	}
 	o := in.actor()
 	if !o.IsActor() {
 		o.Type = "Person"
 	}
 	u, actor, pictures, err := m.translator.Account(o)
+	if err != nil { // its posts and follows need it, and its next update corrects the name
+		o.Username = "user" + r.name()
+		r.note("renamed: accounts of other servers whose username is not valid")
+		u, actor, pictures, err = m.translator.Account(o)
+	}
 	if err != nil {
 		return leftOut("whose address is not valid")
 	}
@@ -162,11 +172,11 @@ func (m *Migration) remoteAccount(in remoteAccount, r *record) error {
 	} else if s.DomainSilenced {
 		domain = social.Silenced
 	}
-	in.SilencedAt, in.SuspendedAt = s.SilencedAt, s.SuspendedAt
+	in.SilencedAt, in.SuspendedAt, in.SensitizedAt = s.SilencedAt, s.SuspendedAt, s.SensitizedAt
 	fields := append(schema.RemoteUser(u, actor), set(
-		schema.Text(schema.FieldDomainStanding, string(domain)), schema.Text(schema.FieldMovedTo, in.MovedTo.id()), schema.Flag(schema.FieldPrivateFollows, s.HideCollections),
+		schema.Text(schema.FieldDomainStanding, string(domain)), schema.Text(schema.FieldMovedTo, in.MovedTo.id()), schema.Flag(schema.FieldPrivateFollows, s.HideCollections), in.verifiedLinks(),
 	)...)
-	fields = append(fields, r.addStanding(in.profile, "")...)
+	fields = append(fields, r.addStanding(in.profile)...)
 	if in.FollowerCount+in.FollowingCount+in.PostCount > 0 {
 		fields = append(fields, schema.TotalsField(schema.AccountTotals{
 			Followers: schema.Total{Reported: in.FollowerCount, Members: in.LocalFollowers}, Following: in.FollowingCount, Posts: in.PostCount,
@@ -184,10 +194,9 @@ func (r *record) addRemotePicture(user, folder string, p picture, f schema.Remot
 	r.own(f.Use(user, schema.ProfilePicture(user, f.ID))...)
 }
 
-// serverTable lists the servers that members have to do with. The others are listed when they are next heard of.
+// serverTable lists the servers of all accounts, by the first of each.
 func serverTable() table {
-	const servers = `(select min(a.id) as id, a.domain, min(a.uri) as uri from accounts a
-		where a.domain is not null and (a.id in (select account_id from follows) or a.id in (select target_account_id from follows)) group by a.domain) servers`
+	const servers = `(select min(id) as id, domain, min(uri) as uri from accounts where domain is not null and uri like 'https://%' group by domain) servers`
 	return table{
 		name: "other servers", needs: "follows", keys: servers, query: `select * from ` + servers + ` where {{chunk "id"}}`,
 		build: from(func(_ *Migration, in struct{ Domain, URI string }, r *record) error {

@@ -1,7 +1,12 @@
 package frommastodon
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
+	"strings"
+	"unicode"
 )
 
 // Report is the outcome of a run.
@@ -37,29 +42,81 @@ type Note struct {
 	Text     string   `json:"text"`
 	Count    int      `json:"count,omitempty"`
 	Examples []string `json:"examples,omitempty"`
+	// IsList means that the operator should read all of its examples.
+	IsList bool `json:"-"`
 }
 
-const maxExamples = 10
+// The number of names that a note has in the report, and in the row of a chunk. Config.Named gets all.
+const maxExamples, chunkExamples = 100_000, 10
 
 // addNotes merges notes into a list, by their texts.
-func addNotes(all []Note, more ...Note) []Note {
+func addNotes(all []Note, examples int, more ...Note) []Note {
 	for _, n := range more {
 		i := slices.IndexFunc(all, func(known Note) bool { return known.Text == n.Text })
 		if i < 0 {
-			i, all = len(all), append(all, Note{Text: n.Text})
+			i, all = len(all), append(all, Note{Text: n.Text, IsList: n.IsList})
 		}
 		all[i].Count += n.Count
-		all[i].Examples = append(all[i].Examples, n.Examples[:min(len(n.Examples), maxExamples-len(all[i].Examples))]...)
+		all[i].Examples = append(all[i].Examples, n.Examples[:min(len(n.Examples), examples-len(all[i].Examples))]...)
 	}
 	return all
 }
 
-func (m *Migration) note(more ...Note) { m.report.Notes = addNotes(m.report.Notes, more...) }
+// note adds to the report. It is safe for concurrent use.
+func (m *Migration) note(more ...Note) { m.addTo(&m.report.Notes, more) }
+
+func (m *Migration) differ(number int64, text string) {
+	m.addTo(&m.report.Differences, []Note{noteOnRows(text, number)})
+}
+
+func (m *Migration) addTo(list *[]Note, more []Note) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if *list = addNotes(*list, maxExamples, more...); m.cfg.Named == nil {
+		return
+	}
+	for _, n := range more {
+		for _, name := range n.Examples {
+			m.cfg.Named(n.Text, name)
+		}
+	}
+}
+
+// leaveOut reports rows of a table that do not become records.
+func (m *Migration) leaveOut(t *table, why string, numbers ...int64) {
+	if why != "" && len(numbers) > 0 {
+		m.note(noteOnRows("left out: "+t.name+" "+why, numbers...))
+		m.tally(func(*Report) {
+			t.count.Source, t.count.LeftOut = t.count.Source+len(numbers), t.count.LeftOut+len(numbers)
+		})
+	}
+}
+
+// sortNotes gives notes that were made concurrently an order. Numbers sort by their value.
+func sortNotes(all []Note) {
+	slices.SortFunc(all, func(a, b Note) int { return strings.Compare(a.Text, b.Text) })
+	for _, n := range all {
+		slices.SortFunc(n.Examples, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
+	}
+}
+
+func noteOnRows(text string, numbers ...int64) Note {
+	n := Note{Text: text, Count: len(numbers), Examples: make([]string, len(numbers))}
+	for i, number := range numbers {
+		n.Examples[i] = strconv.FormatInt(number, 10)
+	}
+	return n
+}
+
+func (r *record) note(text string) { r.notes = append(r.notes, noteOnRows(text, r.number)) }
 
 func (r *record) noteAccount(a accountRef, text string) {
 	r.notes = append(r.notes, noteOn("@"+a.address(), text))
 }
 
 func noteOn(example, text string) Note {
+	if example = fmt.Sprintf("%.300s", example); strings.ContainsFunc(example, unicode.IsControl) {
+		example = strconv.Quote(example)
+	}
 	return Note{Text: text, Count: 1, Examples: []string{example}}
 }

@@ -13,6 +13,7 @@ type restriction struct {
 
 	signUp social.SignUpMode // the most open mode that can replace it, if any can
 	text   string
+	unless func(Env) bool // if set, it reports whether the restriction is kept after all
 }
 
 // siteRows returns the rows of the server's settings whose whole names and values match regular expressions.
@@ -29,24 +30,23 @@ const closeToVisitors = "; `grapevine community set --members-only` closes every
 var restrictions = []restriction{
 	// Who can sign up. Moderators do not see an applicant's address, so their approval cannot replace an allow list.
 	{on: []string{"SINGLE_USER_MODE", "OMNIAUTH_ONLY"}, signUp: social.SignUpClosed, text: "the ban on signing up with a password"},
-	{set: []string{"EMAIL_DOMAIN_ALLOWLIST", "EMAIL_DOMAIN_WHITELIST"}, signUp: social.SignUpInvite, text: "the list of allowed email domains"},
+	{set: allowedDomains, unless: func(e Env) bool { return e.mailDomains(allowedDomains) != nil }, signUp: social.SignUpInvite, text: "the pattern of allowed email domains"},
 	{set: []string{"SSO_ACCOUNT_SIGN_UP"}, signUp: social.SignUpInvite, text: "signing up at another website"},
-	{set: []string{"EMAIL_DOMAIN_DENYLIST", "EMAIL_DOMAIN_BLACKLIST"}, signUp: social.SignUpApproval, text: "the list of refused email domains"},
+	{set: deniedDomains, unless: func(e Env) bool { return e.mailDomains(deniedDomains) != nil }, signUp: social.SignUpApproval, text: "the pattern of refused email domains"},
 	{set: []string{"PAM_CONTROLLED_SERVICE"}, signUp: social.SignUpApproval, text: "usernames that PAM reserves"},
-	{needs: "email_domain_blocks", rows: "email_domain_blocks", signUp: social.SignUpApproval, text: "blocks of email domains"},
-	{needs: "canonical_email_blocks", rows: "canonical_email_blocks", signUp: social.SignUpApproval, text: "blocks of email addresses"},
 	{needs: "username_blocks", rows: "username_blocks", signUp: social.SignUpApproval, text: "blocks of usernames"},
-	{needs: "ip_blocks", rows: "ip_blocks where coalesce(expires_at > {{now}}, true)", signUp: social.SignUpApproval, text: "blocks of IP addresses, which you can put in your proxy or firewall"},
 	{rows: siteRows("reserved_usernames", `.*\w.*`), signUp: social.SignUpApproval, text: "reserved_usernames"},
 	{rows: siteRows("captcha_enabled", yes), signUp: social.SignUpApproval, text: "captcha_enabled"},
 	{rows: siteRows("min_age", `[1-9]\d*`), signUp: social.SignUpApproval, text: "min_age"},
+	{needs: "email_domain_blocks", rows: "email_domain_blocks", text: "not kept: a block of an email domain does not cover other domains that use it as their mail server"},
 	{rows: siteRows("require_invite_text", yes), text: "not kept: require_invite_text; applicants need not give a reason"},
-	{rows: siteRows("registrations_mode", "open|approved"), text: "not kept: new members need not confirm an email address, and open sign-up does not change to approval while moderators are away"},
+	{rows: siteRows("registrations_mode", "open|approved"), text: "not kept: new members need not confirm an email address unless some are blocked, and open sign-up stays open while moderators are away; see `grapevine community set --help`"},
 
 	// Who can log in.
-	{on: []string{"OMNIAUTH_ONLY"}, text: "not kept: members who have a password can log in with it, whatever the provider of single sign-on says"},
-	{on: []string{"LDAP_ENABLED", "PAM_ENABLED", "OIDC_ENABLED", "SAML_ENABLED", "CAS_ENABLED"}, text: "left out: single sign-on"},
-	{needs: "user_roles.require_2fa", rows: "user_roles where require_2fa", text: "not kept: require_2fa of roles; members can do without a second factor"},
+	{on: []string{"OMNIAUTH_ONLY"}, unless: func(e Env) bool { return e.provider.Only }, text: "not kept: members who have a password can log in with it, whatever the provider of single sign-on says"},
+	{on: otherSignOns, text: "left out: single sign-on other than OpenID Connect; suspend the members whom your directory has disabled, since all can set a password by email"},
+	{on: []string{"OIDC_ENABLED"}, unless: func(e Env) bool { return e.provider.Issuer != "" }, text: "left out: single sign-on, because OIDC_ISSUER or OIDC_CLIENT_ID is missing"},
+	{needs: "user_roles.require_2fa", rows: "user_roles where require_2fa", text: "require_2fa of roles now applies to all moderators and admins, and to no other member"},
 
 	// What visitors and other servers can read.
 	{on: limitedModes, text: "stricter: the community becomes members-only, and does not federate; to federate with the allow list, open it to visitors"},
@@ -75,13 +75,11 @@ var restrictions = []restriction{
 	{rows: siteRows("trends", no), text: "not kept: the setting trends; they cannot be turned off"},
 	{rows: "(select) one where not exists (select from " + siteRows("trendable_by_default", yes) + ")", text: "not kept: trendable_by_default; trends need no approval"},
 	{rows: siteRows("trending_status_cw", no), text: "not kept: trending_status_cw"},
-	rejectedTrends("tags"), rejectedTrends("statuses"), rejectedTrends("preview_cards"), rejectedTrends("preview_card_providers"),
+	{needs: "preview_card_providers.trendable", rows: "preview_card_providers where not trendable", text: "not kept: links of publishers that are not trendable can trend; see `grapevine trends remove`"},
 	{needs: "tags.listable", rows: "tags where not listable or not usable", text: "not kept: hashtags that are not listable or not usable can be found in search, and have pages"},
 	{rows: siteRows("disallowed_hashtags", `.*\w.*`), text: "not kept: disallowed_hashtags; see `grapevine community block`"},
 
 	// What moderators and members have decided.
-	{rows: "accounts where sensitized_at is not null", text: "not kept: accounts whose media is always sensitive keep that only for their old posts, and as a default"},
-	{needs: "tombstones.by_moderator", rows: "tombstones where by_moderator", text: "not kept: posts of other servers that moderators have removed can be fetched again"},
 	{needs: "notification_policies.for_bots", rows: "notification_policies where for_bots > 0", text: "not kept: for_bots of notification policies; bots notify like other accounts"},
 
 	// Limits.
@@ -99,11 +97,4 @@ var restrictions = []restriction{
 
 func closedFeed(setting string) restriction {
 	return restriction{rows: siteRows(setting, "(?!public$).+"), text: "not kept: " + setting + "; members and visitors can read the public timelines" + closeToVisitors}
-}
-
-func rejectedTrends(table string) restriction {
-	return restriction{
-		needs: table + ".trendable", rows: table + " where not trendable",
-		text: "not kept: hashtags, posts and links that are not trendable can trend; see `grapevine trends remove`",
-	}
 }

@@ -22,7 +22,7 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 		f.env += "SECRET_MODE=hunter2\nSMTP_PORT=25\nSINGLE_USER_MODE=yes\n"
 		for _, report := range []frommastodon.Report{f.takeOver(dryRun, oneChunk), f.takeOver(oneChunk)} {
 			f.announces(report, "local_only become followers-only", "with default_federation off", "not kept: norss", "the setting trends", "local_live_feed_access",
-				"only admins can reset passwords", "become moderators 1 [@keyed]", "role requires become ordinary members 1 [@Ada]", "can now also decide appeals",
+				"only admins can reset passwords", "become moderators 1 [@keyed]", "can use the role once they have one 1 [@Ada]", "can now also decide appeals",
 				"allowed domains below a blocked domain", "scheduled posts of accounts that are frozen", "[SINGLE_USER_MODE in line 8]",
 				"[circles]", "[statuses.members_only]", "[hide_likes secret_mode]", "[SECRET_MODE]")
 			f.Equal("false", strings.Contains(fmt.Sprint(report), "hunter2"))
@@ -43,11 +43,10 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 			{"admin", "GET /api/v1/accounts/verify_credentials", "source.privacy", "private"},
 			{visitor, "GET /api/v1/accounts/" + ada, "discoverable", "false"},
 			{"ada", "GET /api/v1/lists/4", "exclusive", "true"},
-			{"ada", `POST /api/v1/statuses {"status": "#Coffee"}`, "", "422"},
 			// Accounts with two rows.
-			{"admin", "GET /api/v1/admin/accounts/202", "suspended", "true"},
-			{"admin", "GET /api/v1/admin/accounts/203", "suspended", "true"},
-			{"admin", "GET /api/v1/admin/accounts/206", "silenced account.locked", "true true"},
+			{"bob", "GET /api/v1/admin/accounts/202", "suspended", "true"},
+			{"bob", "GET /api/v1/admin/accounts/203", "suspended", "true"},
+			{"bob", "GET /api/v1/admin/accounts/206", "silenced account.locked", "true true"},
 			// Roles.
 			{"ada", "GET /api/v1/admin/reports", "", "403"},
 			{"bob", "GET /api/v1/admin/reports", "id", "13"},
@@ -65,6 +64,8 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 		f.Do(0, nil, "POST", "/v1/appeals", map[string]string{"username": "spam", "password": password, "text": "Sorry."}, &appeal)
 		f.Succeeds(f.Operator().Moderate(f.T.Context(), social.NewAction{Action: social.ActRestore, Report: appeal.ID}))
 		f.Equal("201", f.logIn("spam", password, ""))
+		f.Settle()
+		f.answers([]exchange{{"spam", `POST /api/v1/statuses {"status": "#Coffee"}`, "", "422"}})
 	})
 }
 
@@ -77,9 +78,9 @@ func TestLaterRunsCloseWhatMastodonHasClosedAndOpenNothing(t *testing.T) {
 			want, says string
 		}{
 			{env: "EMAIL_DOMAIN_ALLOWLIST=\nSINGLE_USER_MODE=false", sql: "insert into ip_blocks (expires_at) values ('2023-01-01')", want: "open false"},
-			{sql: "insert into email_domain_blocks default values", want: "approval false", says: "needs approval, in place of blocks of email domains"},
+			{sql: "insert into settings (var, value) values ('min_age', '--- 16')", want: "approval false", says: "needs approval, in place of min_age"},
 			{byAdmin: social.SignUpOpen, want: "open false", says: "only where Mastodon's have become stricter"},
-			{env: "EMAIL_DOMAIN_ALLOWLIST=mail.example", want: "invite false", says: "[EMAIL_DOMAIN_ALLOWLIST]"},
+			{env: "EMAIL_DOMAIN_ALLOWLIST=(a|b).example", want: "invite false", says: "[EMAIL_DOMAIN_ALLOWLIST]"},
 			{env: "SINGLE_USER_MODE=true\nOMNIAUTH_ONLY=true", want: "closed false", says: "[SINGLE_USER_MODE OMNIAUTH_ONLY]"},
 			{env: "LIMITED_FEDERATION_MODE=true", want: "closed true", says: "[LIMITED_FEDERATION_MODE]"},
 		} {

@@ -55,13 +55,13 @@ func (r *record) addRole(in member, user string) social.Role {
 	case p&moderating != moderating:
 		r.noteAccount(in.Account, "stricter: members whose role cannot manage both reports and users become ordinary members")
 		return ""
-	case in.NeedsFactor && !in.HasFactor && !in.HasSecurityKey:
-		r.noteAccount(in.Account, "stricter: members who lack the second factor that their role requires become ordinary members")
-		return ""
 	case p&administering == administering:
 		role = social.RoleAdmin
 	case p&administering != moderating:
 		r.noteAccount(in.Account, "stricter: members whose role has only some of an admin's powers become moderators")
+	}
+	if in.NeedsFactor && !in.HasFactor && len(in.SecurityKeys) == 0 {
+		r.noteAccount(in.Account, "staff who lack the second factor that their role requires can use the role once they have one")
 	}
 	var gained []string
 	for _, power := range staffPowers {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -11,7 +12,7 @@ import (
 	"grapevine/store"
 )
 
-// What members have prepared, but not posted yet.
+// What takes effect by itself later.
 
 func scheduledTable() table {
 	referred := func(alias, param string) string {
@@ -37,14 +38,16 @@ type scheduled struct {
 	Parent, Quoted postRef
 	Media          []attachment
 	Params         struct {
-		Text, Visibility, Language string
-		Warning                    string `json:"spoiler_text"`
-		Sensitive                  loose
-		LocalOnly                  loose   `json:"local_only"`
-		QuotePolicy                *int    `json:"quote_approval_policy"`
-		MediaOrder                 []loose `json:"media_ids"`
-		Poll                       *struct {
-			Options    []string
+		Text                 loose
+		Visibility, Language string
+		Format               string `json:"content_type"`
+		Warning              loose  `json:"spoiler_text"`
+		Sensitive            loose
+		LocalOnly            loose       `json:"local_only"`
+		QuotePolicy          *int        `json:"quote_approval_policy"`
+		MediaOrder           flat[loose] `json:"media_ids"`
+		Poll                 *struct {
+			Options    flat[string]
 			Multiple   loose
 			HideTotals loose `json:"hide_totals"`
 			Seconds    loose `json:"expires_in"`
@@ -55,7 +58,7 @@ type scheduled struct {
 // isLocalOnly reports whether glitch-soc or Hometown might publish a post as local-only. Each has an emoji for apps that lack the option.
 func (m *Migration) isLocalOnly(in scheduled) bool {
 	p := in.Params
-	hasEmoji := strings.Contains(p.Text, ":local_only:") || strings.HasSuffix(strings.TrimRight(p.Text, "\ufe0f \r\n"), "👁")
+	hasEmoji := strings.Contains(string(p.Text), ":local_only:") || strings.HasSuffix(strings.TrimRight(string(p.Text), "\ufe0f \r\n"), "👁")
 	return p.LocalOnly.isTrue() || p.LocalOnly == "" && in.preferences().isLocalOnly() || in.InheritsLocalOnly || hasEmoji && m.source.has("statuses.local_only")
 }
 
@@ -64,9 +67,21 @@ func (m *Migration) scheduled(in scheduled, r *record) error {
 		return leftOut("of accounts that are frozen or memorials")
 	}
 	user, p := in.Account.id(), in.Params
+	if p.Text == "" && p.Poll == nil && len(in.Media) == 0 {
+		return leftOut("that are empty")
+	}
 	n := social.NewPost{
-		Text: p.Text, ContentWarning: p.Warning, Sensitive: p.Sensitive.isTrue(), Visibility: visibilityNamed(p.Visibility), ReplyTo: in.Parent.id(), Quote: in.Quoted.id(),
+		Text: string(p.Text), ContentWarning: string(p.Warning), Sensitive: p.Sensitive.isTrue(), Visibility: visibilityNamed(p.Visibility), ReplyTo: in.Parent.id(), Quote: in.Quoted.id(),
 		ToMentions: p.Visibility == "" || p.Visibility == "private", Host: m.cfg.Env.Domain,
+	}
+	if isFormatted(p.Format) {
+		plain := social.Post{Text: n.Text}
+		m.format(&plain, p.Format, nil)
+		n.Text = plain.Text
+		r.note("scheduled posts in Markdown or HTML become plain text")
+	}
+	if utf8.RuneCountInString(n.Text) > social.MaxText || p.Poll != nil && len(p.Poll.Options) > social.MaxOptions || len(in.Media) > social.MaxPictures {
+		r.note("scheduled posts that are beyond the limits here will fail, unless their authors write them again")
 	}
 	// Mastodon applies the author's defaults when it publishes a post, and we when it is scheduled.
 	chosen := in.preferences()
@@ -86,7 +101,7 @@ func (m *Migration) scheduled(in scheduled, r *record) error {
 	for _, number := range p.MediaOrder {
 		order = append(order, oldids.Number(string(number)))
 	}
-	id, attached := r.idWith(user, stamp{m.began}), record{}
+	id, attached := r.idWith(user, stamp{Time: m.began}), record{}
 	for i, a := range ordered(in.Media, order) {
 		n.Media = append(n.Media, attached.addUpload(user, "", a).ID)
 		hold := schema.HoldFile(n.Media[i], user, id)
@@ -108,9 +123,9 @@ func uploadTable() table {
 	const recent = `media_attachments m where status_id is null and scheduled_status_id is null and coalesce(remote_url, '') = '' and file_file_name is not null
 		and created_at > {{now}} - interval '20 hours'`
 	return table{
-		name: "unposted uploads", needs: "media_attachments", keys: recent, isLive: true,
+		name: "unposted uploads", needs: "media_attachments", keys: recent, skips: orphans, isLive: true,
 		query: `select r.id, {{account "a"}} as account, r.media from (select id, account_id, row_to_json(` + mediaColumn + `) as media from ` + recent + `) r
-			join accounts a on a.id = r.account_id where a.domain is null and {{chunk "r.id"}}`,
+			join accounts a on a.id = r.account_id where {{member "a.id"}} and {{chunk "r.id"}}`,
 		build: from(func(_ *Migration, in struct {
 			Account accountRef
 			Media   attachment
@@ -120,4 +135,27 @@ func uploadTable() table {
 			return nil
 		}),
 	}
+}
+
+// deletionTable has members' rules for deleting their old posts. An exception that is null applies.
+func deletionTable() table {
+	const source = "account_statuses_cleanup_policies"
+	t := ownedTable("rules for automatic deletion", source, `, json_build_object('days', case when r.enabled then least(ceil(r.min_status_age / 86400.0), 36500) end,
+			'delete_pinned', not r.keep_pinned, 'delete_direct', not r.keep_direct, 'delete_liked', not r.keep_self_fav, 'delete_bookmarked', not r.keep_self_bookmark,
+			'keep_polls', r.keep_polls is not false, 'keep_media', r.keep_media is not false, 'keep_likes', r.min_favs, 'keep_reposts', r.min_reblogs) as rule`, "",
+		func(m *Migration, in struct {
+			owned
+			Rule social.AutoDelete
+		}, r *record,
+		) error {
+			if in.Rule.Days <= 0 {
+				return leftOut("that are turned off")
+			}
+			user := in.Account.id()
+			r.put(schema.AutoDelete(user), schema.Document(in.Rule))
+			r.add(schema.Timer{At: m.source.now.Add(time.Hour), Kind: schema.OldPostsDue, Subject: user}.Put()) // by then, the likes that keep a post are counted
+			return nil
+		})
+	t.needs, t.isLive = source+".min_status_age", true
+	return t.unique("account_id", "enabled is true", "min_status_age desc")
 }

@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -104,7 +105,8 @@ func (m *Migration) privateKey(column string) ([]byte, error) {
 		return nil, errors.New("it is not in PEM")
 	}
 	if block.Type == "RSA PRIVATE KEY" {
-		return block.Bytes, nil
+		_, err := x509.ParsePKCS1PrivateKey(block.Bytes)
+		return block.Bytes, err
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if rsaKey, ok := key.(*rsa.PrivateKey); ok {
@@ -118,20 +120,23 @@ func (m *Migration) checkSecrets(ctx context.Context) error {
 	const query = `select
 		exists (select from users u where otp_required_for_login and {{column "u" "users" "otp_secret" "null"}} is null and {{column "u" "users" "encrypted_otp_secret" "null"}} is not null),
 		exists (select from users u where otp_required_for_login and {{column "u" "users" "otp_secret" "null"}} is not null),
-		{{if has "keypairs"}} coalesce((select private_key from keypairs where private_key is not null and type = 0 order by id limit 1), '') {{else}} '' {{end}}`
+		{{if has "keypairs"}} array(select private_key::text from keypairs where private_key like '{%' and type = 0 order by id limit 20) {{else}} '{}'::text[] {{end}}`
 	var hasLegacy, hasEncrypted bool
-	var key string
-	if err := m.source.one(ctx, query, &hasLegacy, &hasEncrypted, &key); err != nil {
+	var keys []string
+	if err := m.source.one(ctx, query, &hasLegacy, &hasEncrypted, &keys); err != nil {
 		return err
 	}
 	var missing string
 	env := m.cfg.Env
 	m.columnKeys = env.columnKeys()
-	_, err := m.decrypt(key)
+	opens := func(key string) bool {
+		plain, err := m.decrypt(key)
+		return err == nil && plain != key
+	}
 	switch {
 	case hasLegacy && env.otpSecret == "":
 		missing = "OTP_SECRET"
-	case err != nil, hasEncrypted && (env.primaryKey == "" || env.keySalt == ""):
+	case len(keys) > 0 && !slices.ContainsFunc(keys, opens), hasEncrypted && (env.primaryKey == "" || env.keySalt == ""):
 		missing = primaryKeyName + " and " + keySaltName
 	default:
 		return nil

@@ -3,6 +3,7 @@ package frommastodon
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -17,7 +18,7 @@ import (
 )
 
 // siteSettings is a query for the server's settings, by name.
-const siteSettings = `select coalesce(json_object_agg(var, value order by var), '{}') from settings s where {{column "s" "settings" "thing_id" "null"}} is null`
+const siteSettings = `select coalesce(json_object_agg(var, value order by var, id), '{}') from settings s where {{column "s" "settings" "thing_id" "null"}} is null and var is not null`
 
 // settings has values in YAML.
 type settings map[string]string
@@ -43,7 +44,7 @@ func (m *Migration) chooseSettings(ctx context.Context) error {
 		switch {
 		case err != nil:
 			return err
-		case n.Count == 0:
+		case n.Count == 0, r.unless != nil && r.unless(m.cfg.Env):
 		case r.signUp != "":
 			signUp, replaced = takeover.Stricter(signUp, r.signUp), append(replaced, n)
 		default:
@@ -64,7 +65,13 @@ func (m *Migration) chooseSettings(ctx context.Context) error {
 		SignUp: signUp, MembersOnly: env.isLimited, Moderators: true,
 		SignedFetches: env.isLimited || env.signsFetches || isOn(fromYAML(m.site["authorized_fetch"])),
 	}
-	return nil
+	const required = `select exists (select from email_domain_blocks) or exists (select from canonical_email_blocks),
+		exists (select from user_roles r where {{column "r" "user_roles" "require_2fa" "false"}})`
+	err := m.source.one(ctx, required, &m.restrictions.Email, &m.restrictions.StaffTwoFactor)
+	if m.restrictions.Email = m.restrictions.Email || env.mailDomains(deniedDomains) != nil || env.mailDomains(allowedDomains) != nil; m.restrictions.Email {
+		m.note(Note{Text: "because some email addresses are blocked, new members must confirm one; set up email before you switch"})
+	}
+	return err
 }
 
 // causes returns the note about a restriction. It counts what puts that in force, and names the variables among them.
@@ -82,26 +89,38 @@ func (m *Migration) causes(ctx context.Context, r restriction) (n Note, err erro
 	return n, err
 }
 
-// restrict applies the restrictions that the last run did not have. Admins may have lifted the others since.
+// restrict applies the restrictions and the OpenID provider that the last run did not have. Admins may have lifted the others since.
 func (m *Migration) restrict(ctx context.Context) error {
 	key := schema.CopiedChunk("restrictions", 0)
 	rows, err := m.target.read(ctx, []store.Key{key})
 	if err != nil {
 		return err
 	}
-	var before takeover.Restrictions
+	type applied struct {
+		takeover.Restrictions
+		Provider [sha256.Size]byte
+	}
+	provider := m.cfg.Env.provider
+	before, now := applied{}, applied{Restrictions: m.restrictions}
+	if provider.Issuer != "" {
+		now.Provider = sha256.Sum256(mustEncode(provider))
+	}
 	if last, ok := rows[0].Last(); ok {
 		if err := cbor.Unmarshal(last.Value, &before); err != nil {
 			return fmt.Errorf("read the restrictions of the last run: %w", err)
 		}
 	}
-	if before == m.restrictions {
+	if before == now {
 		return nil
 	}
-	if _, err := m.target.step(ctx, takeover.Request{Restrict: new(m.restrictions.Beyond(before))}, nil); err != nil {
+	_, err = m.target.step(ctx, takeover.Request{Restrict: new(now.Beyond(before.Restrictions))}, nil)
+	if err == nil && now.Provider != before.Provider && provider.Issuer != "" {
+		_, err = m.target.step(ctx, takeover.Request{Provider: &provider}, nil)
+	}
+	if err != nil {
 		return err
 	}
-	return m.target.writeRows(ctx, store.Mutation{Key: key, Op: store.Put, Value: mustEncode(m.restrictions)})
+	return m.target.writeRows(ctx, store.Mutation{Key: key, Op: store.Put, Value: mustEncode(now)})
 }
 
 // finish gives the community Mastodon's settings, and opens it.
@@ -109,9 +128,14 @@ func (m *Migration) finish(ctx context.Context) error {
 	patch := m.restrictions.Patch()
 	if !m.restrictions.MembersOnly {
 		patch.Federation, patch.SignedFetches = new(social.FederationOpen), &m.restrictions.SignedFetches
+		audience := func(setting string) *social.Audience {
+			return new(cmp.Or(map[string]social.Audience{"all": social.ToEveryone, "users": social.ToMembers}[m.site.text(setting)], social.ToNobody))
+		}
+		patch.PublishPeers = new(!isOff(fromYAML(m.site["peers_api_enabled"])))
+		patch.PublishBlocks, patch.PublishBlockReasons = audience("show_domain_blocks"), audience("show_domain_blocks_rationale")
 	}
-	if days, _ := fromYAML(m.site["content_cache_retention_period"]).(int); days > 0 {
-		patch.RemoteDays = new(min(days, 36500))
+	if m.remoteDays > 0 {
+		patch.RemoteDays = &m.remoteDays
 	}
 	_, err := m.target.step(ctx, takeover.Request{Finish: &takeover.Finish{Settings: patch}}, nil)
 	return err

@@ -1,9 +1,11 @@
 package frommastodon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"text/template"
@@ -23,7 +25,9 @@ type source struct {
 	release string
 	last    int64 // its latest migration
 	now     time.Time
-	floors  string // see notificationFloors
+	cutoff  time.Time // before which remote posts have expired
+	duplicates
+	floors string // see notificationFloors
 }
 
 // releases has the last migration of each release of Mastodon, newest first.
@@ -31,12 +35,12 @@ var releases = []struct {
 	migration int64
 	name      string
 }{
-	{newestMigration, "4.7"}, {20260611150940, "4.6"}, {20251023210145, "4.5"}, {20250627132728, "4.4"}, {20241007071624, "4.3"}, {20230907150100, "4.2"},
+	{20260805130216, "4.7"}, {20260611150940, "4.6"}, {20251023210145, "4.5"}, {20250627132728, "4.4"}, {20241007071624, "4.3"}, {20230907150100, "4.2"},
 	{oldestMigration, "4.1"}, {20221104133904, "4.0"}, {20220316233212, "3.5"}, {0, "3.4 or older"},
 }
 
-// The schemas that are known.
-const oldestMigration, newestMigration = 20221206114142, 20260805130216
+// The schemas that are known. A newer one is judged by its tables and columns.
+const oldestMigration, newestMigration = 20221206114142, 20260812154114
 
 func openSource(ctx context.Context, url string) (_ *source, err error) {
 	cfg, err := pgx.ParseConfig(url)
@@ -67,7 +71,7 @@ func openSource(ctx context.Context, url string) (_ *source, err error) {
 	if err := s.checkSchema(ctx); err != nil {
 		return nil, err
 	}
-	return s, s.one(ctx, notificationFloors, &s.floors)
+	return s, cmp.Or(s.one(ctx, notificationFloors, &s.floors), s.findDuplicates(ctx))
 }
 
 // connect adds a connection that sees a snapshot or, if that is "", makes one.
@@ -108,13 +112,7 @@ func (s *source) checkSchema(ctx context.Context) error {
 			break
 		}
 	}
-	switch {
-	case last > newestMigration:
-		return &Error{
-			fmt.Errorf("the database has migration %d, which is newer than Mastodon %s; this release knows the schemas of 4.1 to %[2]s", last, s.release),
-			"use a newer release of Grapevine",
-		}
-	case last < oldestMigration:
+	if last < oldestMigration {
 		return &Error{
 			fmt.Errorf("the database is that of Mastodon %s (migration %d); this release knows the schemas of 4.1 to %s", s.release, last, releases[0].name),
 			"upgrade Mastodon to 4.1 or later first",
@@ -134,6 +132,11 @@ func (s *source) close() {
 // has reports whether there is a table, or a TABLE.COLUMN.
 func (s *source) has(name string) bool { return s.columns[name] }
 
+// isMember returns the condition that an account's number is that of a member who has not been deleted.
+func isMember(id string) string {
+	return "exists (select from users member where member.account_id = " + id + ")"
+}
+
 // expand fills in a query, which is a template. That hides the differences between releases.
 func (s *source) expand(query string) (string, error) {
 	column := func(alias, table, name, otherwise string) string {
@@ -143,7 +146,8 @@ func (s *source) expand(query string) (string, error) {
 		return otherwise
 	}
 	account := func(a string) string { // an accountRef
-		return fmt.Sprintf("row(%[1]s.id, %[1]s.created_at, %[1]s.username, %[1]s.domain, %[1]s.uri, %[2]s)", a, column(a, "accounts", "id_scheme", "0"))
+		return fmt.Sprintf("row(%[1]s.id, %[1]s.created_at, %[1]s.username, %[1]s.domain, %[1]s.uri, %[2]s, %[1]s.domain is null and not %[3]s)",
+			a, s.scheme(a, column(a, "accounts", "id_scheme", "0")), isMember(a+".id"))
 	}
 	t, err := template.New("").Funcs(template.FuncMap{
 		"has": s.has, "column": column, "account": account,
@@ -153,6 +157,10 @@ func (s *source) expand(query string) (string, error) {
 		"chunk":  func(id string) string { return id + " > $1::bigint and " + id + " <= $2::bigint" },
 		"now":    func() string { return "timestamp '" + s.now.UTC().Format(time.DateTime) + "'" },
 		"after":  func(migration int64) bool { return s.last > migration },
+		"member": isMember, "same": s.same, "hasCopies": s.hasCopies, "naming": func(id string) string { return lookUp(s.names, id) },
+		"recent": func(alias string) string {
+			return alias + ".created_at > timestamp '" + s.cutoff.UTC().Format(time.DateOnly) + "'"
+		},
 		"floors": func() string { return s.floors },
 	}).Parse(query)
 	var expanded strings.Builder
@@ -194,34 +202,48 @@ type row struct {
 }
 
 // hashed returns a query for the number, the hash and the JSON of a table's records. The hashes of a chunk can be added up.
-func hashed(t *table, salt int64) string {
+func hashed(t *table, salt int64, where string) string {
 	return `select id, (hashtextextended(json, ` + strconv.FormatInt(salt, 10) + `) >> 24) | 1 as hash, json
-		from (select id::bigint, row_to_json(record)::text as json from (` + t.query + `) record offset 0) records`
+		from (select id::bigint, row_to_json(record)::text as json from (` + t.query + `) record ` + where + ` offset 0) records`
 }
 
-// digest returns the number of records in a chunk, and the sum of their hashes.
-func (s *source) digest(ctx context.Context, t *table, salt int64, c *chunk) (count int, sum int64, err error) {
-	err = s.each(ctx, `select count(*), coalesce(sum(hash), 0)::bigint from (`+hashed(t, salt)+`) chunk`, []any{c.After, c.last}, []any{&count, &sum}, func() error { return nil })
-	return count, sum, err
-}
-
-// rows returns the records of a chunk. rest is the end of the query, such as a limit.
-func (s *source) rows(ctx context.Context, t *table, salt int64, c *chunk, rest string) (all []row, err error) {
+// hashes returns the hashes of the records in a chunk, by their numbers. If duplicate rows give a number several records, the highest hash counts.
+func (s *source) hashes(ctx context.Context, t *table, salt int64, c *chunk) (map[int64]int64, error) {
+	all := make(map[int64]int64, c.Count)
 	var r row
-	err = s.each(ctx, hashed(t, salt)+rest, []any{c.After, c.last}, []any{&r.number, &r.hash, &r.json}, func() error {
-		all = append(all, r)
+	return all, s.each(ctx, `select id, hash from (`+hashed(t, salt, "")+`) chunk`, []any{c.After, c.last}, []any{&r.number, &r.hash}, func() error {
+		if t.conflicts.admit(&r) && (all[r.number] == 0 || r.hash > all[r.number]) {
+			all[r.number] = r.hash
+		}
+		return nil
+	})
+}
+
+// rows returns the records of a chunk or, unless that is nil, only those with some numbers.
+func (s *source) rows(ctx context.Context, t *table, salt int64, c *chunk, only []int64) (all []row, err error) {
+	where, args := "", []any{c.After, c.last}
+	if only != nil {
+		where, args = "where id = any ($3::bigint[])", append(args, only)
+	}
+	var r row
+	err = s.each(ctx, hashed(t, salt, where), args, []any{&r.number, &r.hash, &r.json}, func() error {
+		if t.conflicts.admit(&r) {
+			all = append(all, r)
+		}
+		return nil
+	})
+	slices.SortFunc(all, func(a, b row) int { return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(b.hash, a.hash)) })
+	return slices.CompactFunc(all, func(a, b row) bool { return a.number == b.number }), err
+}
+
+// keys returns the numbers of up to limit rows in a chunk.
+func (s *source) keys(ctx context.Context, t *table, c *chunk, limit int) (all []int64, _ error) {
+	var n int64
+	err := s.each(ctx, `select id::bigint from (select id from `+t.keys+`) keys where {{chunk "id"}} limit $3`, []any{c.After, c.last, limit}, []any{&n}, func() error {
+		all = append(all, n)
 		return nil
 	})
 	return all, err
-}
-
-// numbers returns the numbers of the records in a chunk.
-func (s *source) numbers(ctx context.Context, t *table, c *chunk) (map[int64]bool, error) {
-	all, n := map[int64]bool{}, int64(0)
-	return all, s.each(ctx, `select id::bigint from (`+t.query+`) record`, []any{c.After, c.last}, []any{&n}, func() error {
-		all[n] = true
-		return nil
-	})
 }
 
 // cuts returns the numbers after which a chunk has to be cut, so that each piece has up to size records.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/url"
 	"slices"
 	"time"
 
@@ -12,7 +13,6 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/node/apitypes"
-	"grapevine/services/platform/schema"
 	"grapevine/services/transfer/bulkimport"
 	"grapevine/services/transfer/takeover"
 	"grapevine/store"
@@ -54,7 +54,7 @@ func (t *target) step(ctx context.Context, r takeover.Request, open func() (io.R
 		if failingSince.IsZero() {
 			failingSince = time.Now()
 		}
-		if !mayPass(err) || t.run == 0 && errors.As(err, new(net.Error)) || time.Since(failingSince) > patience { // at first, the address may be wrong
+		if !mayPass(err) || t.run == 0 && !errors.As(err, new(*apitypes.Problem)) || time.Since(failingSince) > patience { // at first, the address may be wrong
 			return reply, err
 		}
 		select {
@@ -77,20 +77,20 @@ func (t *target) attempt(ctx context.Context, request []byte, open func() (io.Re
 	return t.node.Takeover(ctx, request, content)
 }
 
-// mayPass reports whether a node is busy, restarting or cut off.
+// mayPass reports whether a node is busy, restarting or cut off. net.Error would not do: the errors of files implement it too.
 func mayPass(err error) bool {
 	if p, ok := errors.AsType[*apitypes.Problem](err); ok {
 		return slices.Contains([]int{408, 429, 502, 503, 504}, p.Status)
 	}
-	return errors.As(err, new(net.Error)) || errors.Is(err, io.ErrUnexpectedEOF)
+	return errors.As(err, new(*url.Error)) || errors.As(err, new(*net.OpError)) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-func (t *target) begin(ctx context.Context, b takeover.Begin) (schema.Takeover, error) {
+func (t *target) begin(ctx context.Context, b takeover.Begin) (takeover.Reply, error) {
 	reply, err := t.step(ctx, takeover.Request{Begin: &b}, nil)
 	if !b.DryRun {
 		t.run = reply.Takeover.Run
 	}
-	return reply.Takeover, err
+	return reply, err
 }
 
 // write writes records, in no particular order.

@@ -75,7 +75,8 @@ func (m *Migration) listUnknown(ctx context.Context) error {
 		n := unknown[kind]
 		n.Text = "unknown " + kind + " are left out; check that they restrict nothing"
 		slices.Sort(n.Examples)
-		m.report.Notes = append(m.report.Notes, n) // addNotes would cut the list short
+		n.IsList = true
+		m.note(n)
 	}
 	return err
 }

@@ -3,9 +3,9 @@ package frommastodon
 import (
 	"bytes"
 	"context"
+	"maps"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 
 	"grapevine/crdt"
 	"grapevine/store"
@@ -22,10 +22,7 @@ func (m *Migration) verify(ctx context.Context, t *table) error {
 	for _, i := range rand.Perm(len(t.chunks))[:min(sampledChunks, len(t.chunks))] {
 		sampled[t.chunks[i]] = true
 	}
-	for _, c := range t.chunks {
-		t.count.Source, t.count.LeftOut, m.report.Notes = t.count.Source+c.Count, t.count.LeftOut+c.LeftOut, addNotes(m.report.Notes, c.Notes...)
-	}
-	err := eachChunk(ctx, t.chunks, func(ctx context.Context, c *chunk) (err error) {
+	err := each(ctx, t.chunks, func(ctx context.Context, c *chunk) (err error) {
 		if m.cfg.DryRun || c.Count == 0 {
 			return nil
 		}
@@ -34,27 +31,29 @@ func (m *Migration) verify(ctx context.Context, t *table) error {
 		if sampled[c] {
 			c.unchecked = nil
 		}
+		var known entries
 		if !t.isLive && (sampled[c] || !c.IsChecked) {
-			found, err = m.countRows(ctx, t, c)
+			if known, err = m.entries(ctx, t, c); err == nil {
+				found, err = m.countRows(ctx, t, c, known)
+			}
 		}
-		if m.tally(func(*Report) { t.count.Cluster += found }); err == nil && sampled[c] && !t.isLive {
-			err = m.compareSample(ctx, t, c)
+		if m.tally(func(*Report) { t.count.Cluster += found }); err == nil && sampled[c] && len(known) > 0 {
+			err = m.compareSample(ctx, t, c, known)
 		}
 		return err
 	})
+	for _, c := range t.chunks {
+		t.count.Source, t.count.LeftOut = t.count.Source+c.Count, t.count.LeftOut+c.LeftOut
+	}
 	if t.count != (Count{Name: t.name}) {
 		m.report.Tables = append(m.report.Tables, t.count)
 	}
 	return err
 }
 
-// countRows returns how many records of a chunk are in the cluster. Those that are missing from a new chunk are written
-// again by the next run. The others are not, since a member may have deleted them.
-func (m *Migration) countRows(ctx context.Context, t *table, c *chunk) (found int, _ error) {
-	known, err := m.entries(ctx, t, c)
-	if err != nil {
-		return 0, err
-	}
+// countRows returns how many records of a chunk are in the cluster. Those that are missing are written
+// again by the next run, unless a member may have deleted them.
+func (m *Migration) countRows(ctx context.Context, t *table, c *chunk, known entries) (found int, _ error) {
 	var numbers, lost []int64
 	var keys []store.Key
 	for n, e := range known {
@@ -71,7 +70,12 @@ func (m *Migration) countRows(ctx context.Context, t *table, c *chunk) (found in
 	for i, row := range rows {
 		if e := known[numbers[i]]; row.Exists() {
 			found++
-		} else if m.differ(e.Number, t.name+" that the cluster lacks"); c.isNew {
+		} else if t.undone != "" {
+			e.Undo, e.LeftOut, e.Notes = nil, true, []Note{noteOnRows("left out: "+t.name+" "+t.undone, e.Number)}
+			c.LeftOut, c.Notes = c.LeftOut+1, addNotes(c.Notes, chunkExamples, e.Notes...)
+			known[e.Number], lost = e, append(lost, e.Number)
+			m.note(e.Notes...)
+		} else if m.differ(e.Number, t.name+" that the cluster lacks"); c.isNew || !m.hasEnded {
 			c.Sum, e.Hash = 0, 0
 			known[e.Number], lost = e, append(lost, e.Number)
 		}
@@ -79,31 +83,24 @@ func (m *Migration) countRows(ctx context.Context, t *table, c *chunk) (found in
 	if len(known) != c.Count {
 		m.differ(c.After, t.name+" whose copy is not recorded, in the chunk after")
 	}
-	if c.IsChecked {
+	if c.IsChecked && len(lost) == 0 {
 		return found, nil
 	}
 	c.IsChecked = found == c.Count-c.LeftOut
 	return found, m.remember(ctx, []store.Mutation{c.put(t)}, known.put(t, c, lost))
 }
 
-func (m *Migration) differ(number int64, text string) {
-	m.tally(func(r *Report) { r.Differences = addNotes(r.Differences, noteOn(strconv.FormatInt(number, 10), text)) })
-}
-
 // compareSample converts some records of a chunk again, and compares the first row of each with the cluster's.
-func (m *Migration) compareSample(ctx context.Context, t *table, c *chunk) error {
-	sample, err := m.source.rows(ctx, t, m.salt(t), c, " order by random() limit "+strconv.Itoa(sampledRecords))
+func (m *Migration) compareSample(ctx context.Context, t *table, c *chunk, known entries) error {
+	some := slices.Collect(maps.Keys(known))[:min(len(known), sampledRecords)] // a map has a random order
+	sample, err := m.source.rows(ctx, t, m.salt(t), c, some)
 	if err != nil {
 		return err
 	}
 	var wanted []change
 	var keys []store.Key
 	for _, r := range sample {
-		made, err := m.convert(t, r)
-		if err != nil {
-			return err
-		}
-		if len(made.Rows) > 0 && !made.isShared {
+		if made := m.convert(t, r); len(made.Rows) > 0 && !made.isShared {
 			wanted, keys = append(wanted, change{record: made, number: r.number}), append(keys, made.Rows[0].Key)
 		}
 	}

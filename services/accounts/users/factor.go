@@ -165,7 +165,7 @@ func (s *Service) matchPeriod(secret, code string) (time.Time, bool) {
 // caller has checked the password, so nobody without it can use up the owner's attempts.
 func (s *Service) checkSecondFactor(ctx context.Context, a account, code string) (err error) {
 	switch keys, err := s.passkeys(ctx, a); {
-	case err != nil, a.Factor == "" && len(keys) == 0:
+	case err != nil, a.Factor == "" && len(keys) == 0, a.method == byPasskey:
 		return err
 	case s.methodOf(a, code).replacesCode():
 		return s.spend(ctx, a, "code "+code)

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -44,6 +45,21 @@ func (s *Service) UnfollowTag(ctx context.Context, who social.Identity, tag stri
 // FollowedTags returns the hashtags that who follows, folded and sorted. For an account that has
 // never followed one, the account row is enough.
 func (s *Service) FollowedTags(ctx context.Context, who social.Identity) ([]string, error) {
+	entries, err := s.followedTags(ctx, who)
+	return schema.Others(entries), err
+}
+
+// TagSpellings returns the same hashtags, each with the spelling in which to show it.
+func (s *Service) TagSpellings(ctx context.Context, who social.Identity) (map[string]string, error) {
+	entries, err := s.followedTags(ctx, who)
+	all := make(map[string]string, len(entries))
+	for _, e := range entries {
+		all[schema.Other(e.Key)] = cmp.Or(schema.TextOf(e.Row, schema.FieldTagSpelling), schema.Other(e.Key))
+	}
+	return all, err
+}
+
+func (s *Service) followedTags(ctx context.Context, who social.Identity) ([]store.Entry, error) {
 	if who.Anonymous() {
 		return nil, nil
 	}
@@ -55,7 +71,7 @@ func (s *Service) FollowedTags(ctx context.Context, who social.Identity) ([]stri
 	if err != nil {
 		return nil, fmt.Errorf("list followed hashtags of %s: %w", who.User, err)
 	}
-	return schema.Others(entries), nil
+	return entries, nil
 }
 
 // listedUnder reports whether a post is in the timeline of one of the hashtags.

@@ -21,11 +21,13 @@ func Whole(r RemotePost, earlier []social.Post, importedAt time.Time) []store.Mu
 	if !p.CreatedAt.Equal(social.TimeOf(p.ID)) {
 		fields = append(fields, schema.Time(schema.FieldPublished, p.CreatedAt))
 	}
-	if p.Origin != nil {
-		fields, ms = append(fields, schema.OriginField(p.Origin)), append(ms, schema.PostAlias(p))
+	if p.Origin != nil || p.HTML != "" {
 		if markup := schema.MarkupField(p); len(markup.Value) > 0 {
 			fields = append(fields, markup)
 		}
+	}
+	if p.Origin != nil {
+		fields, ms = append(fields, schema.OriginField(p.Origin)), append(ms, schema.PostAlias(p))
 		if ms = append(ms, r.fileMutations(p.ID)...); p.Visibility == social.Public {
 			ms = append(ms, store.Mutation{Key: schema.RemotePublic(p.ID), Op: store.Put})
 		}

@@ -79,6 +79,8 @@ var (
 	FamilyFollowedTag = family(Kind{Number: 29, Name: "followed hashtags", Key: Parts{userID("user"), label("tag")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Prefetched: true,
 		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral})
+	FieldTagSpelling = field(Field{Number: 1, Name: "spelling", Feature: safeAdditions}, FamilyFollowedTag) // on a server that was taken over
+
 	FamilyMentioned = family(Kind{Number: 26, Name: "mentions", Key: Parts{userID("user"), postID("post")},
 		Origin: causedBy(FamilyAuthorPost, FamilyEdit), Lifetime: withPost, Handler: leader, Cached: true,
 		Notifies: []social.NotificationKind{social.NotifyMention}, Restore: Restore{Phase: PhaseActions, OnlyDeleted: true, Received: true}})

@@ -58,9 +58,10 @@ const (
 	ForeignDomainBlock  ForeignKind = "domain block"
 	ForeignDomainAllow  ForeignKind = "allowed domain"
 
-	ForeignClient ForeignKind = "client" // named by a client_id, and has the ID
-	ForeignPath   ForeignKind = "path"   // named by a path of the other server, and has our Path
-	ForeignToken  ForeignKind = "token"  // named by a token, and has our token Sealed with that one
+	ForeignClient    ForeignKind = "client"     // named by a client_id, and has the ID
+	ForeignPath      ForeignKind = "path"       // named by a path of the other server, and has our Path
+	ForeignExactPath ForeignKind = "exact path" // likewise, for an actor whose path differs from another's only in case
+	ForeignToken     ForeignKind = "token"      // named by a token, and has our token Sealed with that one
 
 	// These are named by our ids.
 	ForeignNumber ForeignKind = "number" // has the Number that an id has no room for
@@ -76,13 +77,14 @@ func Foreign(kind ForeignKind, name string) store.Key {
 
 // ForeignEntry is the value of a Foreign row. Paths are those of the other server, unless the kind says otherwise.
 type ForeignEntry struct {
-	ID       string `cbor:"1,keyasint,omitempty"`
-	Number   int64  `cbor:"2,keyasint,omitempty"`
-	Path     string `cbor:"3,keyasint,omitempty"`
-	Preview  string `cbor:"4,keyasint,omitempty"`
-	KeyName  string `cbor:"5,keyasint,omitempty"` // the fragment of its key's URI
-	Approval string `cbor:"6,keyasint,omitempty"` // the path of a member's approval of its quote
-	Sealed   []byte `cbor:"7,keyasint,omitempty"`
+	ID           string `cbor:"1,keyasint,omitempty"`
+	Number       int64  `cbor:"2,keyasint,omitempty"`
+	Path         string `cbor:"3,keyasint,omitempty"`
+	Preview      string `cbor:"4,keyasint,omitempty"`
+	KeyName      string `cbor:"5,keyasint,omitempty"` // the fragment of its key's URI
+	Approval     string `cbor:"6,keyasint,omitempty"` // the path of a member's approval of its quote
+	Sealed       []byte `cbor:"7,keyasint,omitempty"`
+	HasNamesakes bool   `cbor:"8,keyasint,omitempty"` // a ForeignExactPath may override the Path
 }
 
 // PutForeign returns the mutation that writes a Foreign row.

@@ -173,3 +173,8 @@ func Address(user, address string) store.Key { return pair(FamilyAddress, user, 
 func RecoveryCode(user, code string) store.Key {
 	return pair(FamilyRecoveryCode, user, fmt.Sprintf("%x", ClaimKey(user, code)))
 }
+
+// AppealID returns the id of the appeal against an action.
+func AppealID(action string) string {
+	return social.DerivedID(uint16(slot(action)), social.TimeOf(action), "appeal", action)
+}

@@ -15,19 +15,21 @@ type Request struct {
 	Release string
 	Run     int // from the reply to Begin
 
-	Begin    *Begin        `cbor:",omitempty"`
-	Restrict *Restrictions `cbor:",omitempty"`
-	Read     []store.Key   `cbor:",omitempty"`
-	Scan     *store.Range  `cbor:",omitempty"`
-	Write    []Record      `cbor:",omitempty"`
-	File     *File         `cbor:",omitempty"` // its content follows the request
-	Finish   *Finish       `cbor:",omitempty"`
+	Begin    *Begin           `cbor:",omitempty"`
+	Restrict *Restrictions    `cbor:",omitempty"`
+	Provider *schema.Provider `cbor:",omitempty"` // of single sign-on
+	Read     []store.Key      `cbor:",omitempty"`
+	Scan     *store.Range     `cbor:",omitempty"`
+	Write    []Record         `cbor:",omitempty"`
+	File     *File            `cbor:",omitempty"` // its content follows the request
+	Finish   *Finish          `cbor:",omitempty"`
 }
 
 // Reply is the result of a step.
 type Reply struct {
-	Takeover schema.Takeover
-	Rows     []crdt.Row // of Read in the order of its keys, or of Scan
+	Takeover   schema.Takeover
+	RemoteDays int        // the community's setting, in the reply to Begin
+	Rows       []crdt.Row // of Read in the order of its keys, or of Scan
 }
 
 // Begin starts a run. Until Finish, nobody can sign up, and nothing is exchanged with other servers.

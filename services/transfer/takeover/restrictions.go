@@ -10,10 +10,11 @@ import (
 
 // Restrictions are the settings that close something. The zero value has none.
 type Restrictions struct {
-	SignUp        social.SignUpMode
-	MembersOnly   bool
-	SignedFetches bool
-	Moderators    bool // see social.Settings.RestrictModerators
+	SignUp                social.SignUpMode
+	MembersOnly           bool
+	SignedFetches         bool
+	Email, StaffTwoFactor bool // they are required
+	Moderators            bool // see social.Settings.RestrictModerators
 }
 
 // Stricter returns the mode that lets fewer people sign up.
@@ -32,6 +33,7 @@ func (r Restrictions) Beyond(other Restrictions) Restrictions {
 	}
 	r.MembersOnly = r.MembersOnly && !other.MembersOnly
 	r.SignedFetches = r.SignedFetches && !other.SignedFetches
+	r.Email, r.StaffTwoFactor = r.Email && !other.Email, r.StaffTwoFactor && !other.StaffTwoFactor
 	r.Moderators = r.Moderators && !other.Moderators
 	return r
 }
@@ -47,6 +49,12 @@ func (r Restrictions) Patch() (p social.SettingsPatch) {
 	if r.SignedFetches {
 		p.SignedFetches = new(true)
 	}
+	if r.Email {
+		p.RequireEmail = new(true)
+	}
+	if r.StaffTwoFactor {
+		p.RequireStaffTwoFactor = new(true)
+	}
 	if r.Moderators {
 		p.RestrictModerators = new(true)
 	}
@@ -56,7 +64,9 @@ func (r Restrictions) Patch() (p social.SettingsPatch) {
 // restrict opens nothing, and returns once all nodes apply what it has closed.
 func (s *Service) restrict(ctx context.Context, r Restrictions) error {
 	now, err := s.Policy.Settings(ctx)
-	r = r.Beyond(Restrictions{SignUp: now.SignUp, MembersOnly: now.MembersOnly, SignedFetches: now.SignedFetches, Moderators: now.RestrictModerators})
+	r = r.Beyond(Restrictions{
+		SignUp: now.SignUp, MembersOnly: now.MembersOnly, SignedFetches: now.SignedFetches, Moderators: now.RestrictModerators, Email: now.RequireEmail, StaffTwoFactor: now.RequireStaffTwoFactor,
+	})
 	if err != nil || r == (Restrictions{}) {
 		return err
 	}

@@ -43,8 +43,10 @@ type Service struct {
 	Federation *federation.Service
 	Policy     *policy.Service
 	Moderation *moderation.Service
-	Release    string
-	Now        func() time.Time
+	// EnablePreviews turns link previews on, unless the operator has decided on them.
+	EnablePreviews func(context.Context) error
+	Release        string
+	Now            func() time.Time
 }
 
 // Step reads a Request, performs it, and returns the Reply. Every step can be repeated.
@@ -67,6 +69,7 @@ func (s *Service) Step(ctx context.Context, body io.Reader) ([]byte, error) {
 func (s *Service) step(ctx context.Context, r Request, rest io.Reader) (reply Reply, err error) {
 	if r.Begin != nil {
 		reply.Takeover, err = s.begin(ctx, *r.Begin)
+		reply.RemoteDays = s.remoteDays(ctx)
 		return reply, err
 	}
 	if reply.Takeover, err = s.current(ctx, r); err != nil {
@@ -75,6 +78,8 @@ func (s *Service) step(ctx context.Context, r Request, rest io.Reader) (reply Re
 	switch {
 	case r.Restrict != nil:
 		err = s.restrict(ctx, *r.Restrict)
+	case r.Provider != nil:
+		err = s.SignOn.Save(ctx, *r.Provider)
 	case r.Write != nil:
 		err = s.Bulk.Write(ctx, s.actions(r.Write))
 	case r.Read != nil:
@@ -135,6 +140,11 @@ func (s *Service) begin(ctx context.Context, b Begin) (schema.Takeover, error) {
 	return t, s.save(ctx, t, s.Policy.RecordDomain())
 }
 
+func (s *Service) remoteDays(ctx context.Context) int {
+	settings, _ := s.Policy.Settings(ctx) // checkTarget has just read them
+	return settings.RemoteDays
+}
+
 // checkTarget fails unless the cluster can take over a server.
 func (s *Service) checkTarget(ctx context.Context, t schema.Takeover, b Begin) error {
 	settings, err := s.Policy.Settings(ctx)
@@ -176,7 +186,7 @@ func (s *Service) IsEmpty(ctx context.Context) (bool, error) {
 
 func (s *Service) finish(ctx context.Context, t schema.Takeover, f Finish) (schema.Takeover, error) {
 	if !t.HasEnded { // later, they are the admins' to change
-		if err := s.configure(ctx, f.Settings); err != nil {
+		if err := errors.Join(s.configure(ctx, f.Settings), s.EnablePreviews(ctx)); err != nil {
 			return t, err
 		}
 	}

@@ -90,7 +90,7 @@ update statuses set conversation_id = 1 where id = 111002000000000000;
 insert into conversation_mutes (conversation_id, account_id) values (1, 110000000000000001);
 insert into scheduled_statuses (id, account_id, scheduled_at, params) values (3, 110000000000000001, now() + interval '10 minutes', '{"text": "Later", "visibility": "unlisted"}');
 
-insert into settings (var, value) values ('site_title', E'--- Tea room\n'), ('registrations_mode', E'--- none\n');
+insert into settings (var, value) values ('site_title', E'--- Tea room\n'), ('registrations_mode', E'--- none\n'), ('content_cache_retention_period', E'--- 36500\n');
 insert into rules (id, text, priority) values (1, 'Be kind.', 0);
 insert into reports (id, account_id, target_account_id, comment, category) values (13, 110000000000000001, 110000000000000004, 'Rude.', 1000);
 insert into account_warnings (account_id, target_account_id, action, text) values (2, 110000000000000006, 4000, 'Spam.');
@@ -100,4 +100,3 @@ insert into custom_emojis (id, shortcode, image_file_name, image_content_type, v
 insert into announcements (id, text, published) values (2, 'We are moving.', true);
 insert into announcement_reactions (account_id, announcement_id, name) values (110000000000000001, 2, 'cup');
 insert into invites (user_id, code, uses) values (1, 'aB3dE5fG', 0);
-insert into ip_blocks default values;

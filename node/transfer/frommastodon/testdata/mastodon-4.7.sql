@@ -1,6 +1,6 @@
 -- Changes mastodon-4.1.sql and community.sql as far as a takeover notices that the server has been upgraded to 4.7.
 -- The authenticator's secret was encrypted by Active Record.
-insert into schema_migrations values ('20260805130216');
+insert into schema_migrations values ('20260812154114');
 alter table accounts add id_scheme int default 0, add indexable bool, add following_url varchar, add requested_deletion_at timestamp;
 update accounts set id_scheme = 1 where username = 'bob';
 create table keypairs (id bigserial primary key, account_id bigint, expires_at timestamp, local_fragment varchar, private_key varchar, public_key varchar,
@@ -13,7 +13,8 @@ update users set settings = '{"default_privacy": "unlisted"}',
   otp_secret = '{"p":"lTlGCylVr2Q4gKZHagtJT+UHoc12Nsh3b5Z1RvbH/Zo=","h":{"iv":"IzeY5D1Ef/HY5eRy","at":"Lk9gFR3R/ygmuyj1msTWEA=="}}' where id = 3;
 alter table settings drop thing_id, drop thing_type;
 alter table statuses add quote_approval_policy int default 131072;
-create table quotes (id bigserial primary key, approval_uri varchar, quoted_status_id bigint, state int, status_id bigint);
+create table quotes (id bigserial primary key, approval_uri varchar, quoted_status_id bigint, state int, status_id bigint,
+  account_id bigint, quoted_account_id bigint, created_at timestamp);
 insert into quotes (status_id, quoted_status_id, state) values (111008000000000003, 111003000000000000, 1), (111008000000000001, 111003000000000000, 0);
 alter table lists add exclusive bool default true;
 alter table notifications add filtered bool;

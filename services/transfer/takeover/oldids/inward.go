@@ -1,6 +1,7 @@
 package oldids
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"regexp"
@@ -94,6 +95,11 @@ func (m *Map) belowActor(ctx context.Context, actor, rest string) (string, error
 		rest = strings.TrimPrefix(rest, "/collections")
 	}
 	e, err := m.Lookup(ctx, schema.ForeignPath, strings.ToLower(actor))
+	if err == nil && e.HasNamesakes {
+		var exact schema.ForeignEntry
+		exact, err = m.Lookup(ctx, schema.ForeignExactPath, actor)
+		e.Path = cmp.Or(exact.Path, e.Path)
+	}
 	return orElse(e.Path, rest, theirs), err
 }
 

@@ -56,8 +56,7 @@ export function CommunityDetails() {
                   label={t('Rules, one per line')}
                   name="rules"
                   defaultValue={details.rules.map((rule) => rule.replaceAll(/\n+/g, '\n> ')).join('\n')}
-help={t('A line that begins with > explains the rule above it.')}
-                  help={t('Shown at sign-up and on the About page.')}
+                  help={`${t('Shown at sign-up and on the About page.')} ${t('A line that begins with > explains the rule above it.')}`}
                 />
                 <div class="side-by-side">
                   <Input label={t('Contact email')} name="contact" defaultValue={details.contact} maxLength={254} />

@@ -121,7 +121,10 @@ const Fields = ({ user: { fields = [], fields_html: html, verified_links: verifi
       {fields.map(({ name, value }, i) => (
         <div key={`${name} ${value}`}>
           <dt dir="auto">{emojify(name, origin)}</dt>
-          <dd dir="auto">{html?.[i] ? formatted(html[i], origin) : rich(value, undefined, origin)}{' '}{verified?.some(({ url }) => url === value) && <span class="pill">✓ {t('Verified')}</span>}</dd>
+          <dd dir="auto">
+            {html?.[i] ? formatted(html[i], origin) : rich(value, undefined, origin)}{' '}
+            {verified?.some(({ url }) => url === value) && <span class="pill">✓ {t('Verified')}</span>}
+          </dd>
         </div>
       ))}
     </dl>
