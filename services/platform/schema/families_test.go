@@ -128,6 +128,7 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 		crossFollow:                       {Slot: schema.Of(schema.FamilyServerFollow, server, "", false, 1).Slot, Family: schema.FamilyServerFollow, Sort: server + "/" + user + "/" + other},
 		schema.UsedIP(user, "::/64"):      {Slot: store.Slot(social.NameSlot("::/64")), Family: schema.FamilyIPUser, Sort: schema.AddressID("::/64") + "/" + user},
 		schema.Role(user):                 {Family: schema.FamilyStaff, Sort: social.Operators + "/" + user},
+		schema.Identity(user, other):      {Slot: 9, Family: schema.FamilyIdentified, Sort: other + "/" + user},
 		schema.SignUpSent(user, other):    {Slot: 9, Family: schema.FamilySignUpReceived, Sort: other + "/" + user},
 		schema.Reaction(user, "x", other): {Slot: 9, Family: schema.FamilyReacted, Sort: other + "/" + user + "/x"},
 		schema.ReportSent(report, other):  {Slot: 9, Family: schema.FamilyReportReceived, Sort: other + "/" + user + "/id/by"},
