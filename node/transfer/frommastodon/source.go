@@ -94,6 +94,9 @@ func (s *source) connect(ctx context.Context, cfg *pgx.ConnConfig, snapshot stri
 		_, err = tx.Exec(ctx, `select set_config(name, '0', true) from pg_settings
 			where name in ('idle_in_transaction_session_timeout', 'statement_timeout', 'transaction_timeout', 'jit', 'max_parallel_workers_per_gather')`)
 	}
+	if err == nil { // or PostgreSQL may read a whole table for each chunk
+		_, err = tx.Exec(ctx, `select set_config('random_page_cost', '1', true), set_config('work_mem', '16MB', true)`)
+	}
 	s.idle <- tx
 	return snapshot, err
 }
