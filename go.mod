@@ -43,6 +43,7 @@ require (
 	github.com/letsencrypt/pebble/v2 v2.10.3 // tests: an ACME certificate authority
 	github.com/libp2p/go-libp2p v0.51.0 // authenticated streams between peers
 	github.com/libp2p/go-libp2p-pubsub v0.19.0 // gossips write batches to owners
+	github.com/lucasb-eyer/go-colorful v1.5.0 // shades of a community's accent colour
 	github.com/maypok86/otter/v2 v2.4.0 // bounded caches
 	github.com/microcosm-cc/bluemonday v1.0.27 // sanitizes the HTML of other servers
 	github.com/miekg/dns v1.1.73 // the DNS server

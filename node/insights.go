@@ -3,9 +3,13 @@ package node
 import (
 	"context"
 
+	"grapevine/node/apitypes"
+	"grapevine/node/ops/health"
 	"grapevine/p2p"
 	"grapevine/services/discovery/insights"
+	"grapevine/services/moderation"
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -50,4 +54,20 @@ type insightNodes struct{ *searchNodes }
 // Ask implements insights.Nodes.
 func (f insightNodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	return f.deps.Transport.Call(ctx, p2p.NodeID(node), protoInsights, request)
+}
+
+// adminOverview implements httpapi.Config.AdminOverview.
+func (n *Node) adminOverview(moderators *moderation.Service, census *insights.Census) func(context.Context, social.Identity) (apitypes.AdminOverview, error) {
+	return func(ctx context.Context, who social.Identity) (none apitypes.AdminOverview, _ error) {
+		if err := moderators.CheckAdmin(ctx, who); err != nil {
+			return none, err
+		}
+		reports, err := n.operator.Overview(ctx, false, false)
+		out, totals := health.ForAdmins(reports), census.Totals(ctx)
+		out.Members, out.Posts, out.Active = totals.Users, totals.Posts, totals.Active
+		for _, w := range totals.Weeks {
+			out.Weeks = append(out.Weeks, apitypes.ActivityWeek(w))
+		}
+		return out, err
+	}
 }

@@ -117,6 +117,7 @@ type diagnosis struct {
 	Skipped   []string       `json:"not_looked_at"` // checks skipped without the operator token
 	Unchecked []string       `json:"not_seen"`      // nodes that were not checked because they do not respond
 	Disks     []diskForecast `json:"disks"`
+	Notes     []string       `json:"notes,omitempty"`
 	Bundle    string         `json:"bundle,omitempty"`
 }
 
@@ -180,6 +181,11 @@ func (x examination) diagnose() diagnosis {
 	for i, f := range d.Disks {
 		d.Disks[i].Text = names.In(f.Text)
 	}
+	for _, r := range x.overview.Nodes {
+		if s := r.Settings; s != nil && s.LacksFFmpeg && s.PublicURL == "" { // on a public node, it is a finding
+			d.Notes = append(d.Notes, names.In("node "+short(r.Member.ID)+" has no ffmpeg, so it does not convert videos"))
+		}
+	}
 	d.Well = len(d.Findings) == 0
 	return d
 }
@@ -210,6 +216,9 @@ func (d diagnosis) print(c *console) {
 		if !slices.ContainsFunc(d.Findings, func(found checkFinding) bool { return found.What == f.Text }) {
 			fmt.Fprintf(c.out, "- %s\n", f.Text)
 		}
+	}
+	for _, note := range d.Notes {
+		fmt.Fprintf(c.out, "- %s\n", note)
 	}
 	for _, name := range d.Skipped {
 		fmt.Fprintf(c.out, "- %s: not checked, needs the operator token: add --secret-file FILE or --data DIR, or set GRAPEVINE_TOKEN\n", name)

@@ -12,7 +12,6 @@ import (
 )
 
 const (
-	lowDiskSpace = 2 << 30 // bytes
 	// A disk is reported if it will be full within warnDays, judging by at least minObserved.
 	warnDays    = 14
 	minObserved = 6 * time.Hour
@@ -116,7 +115,7 @@ func roughly(d time.Duration) string {
 func (x examination) fullDisks() (found []client.Finding) {
 	for _, f := range x.forecasts() {
 		fillsSoon := f.DaysLeft != nil && *f.DaysLeft < warnDays && x.growth[f.Node].observed >= minObserved
-		if fillsSoon || f.FreeBytes > 0 && f.FreeBytes < lowDiskSpace {
+		if fillsSoon || f.FreeBytes > 0 && f.FreeBytes < health.LowDiskSpace {
 			found = append(found, client.Finding{What: f.Text, Do: health.DiskAdvice})
 		}
 	}

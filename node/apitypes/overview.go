@@ -37,6 +37,7 @@ type NodeReport struct {
 	Rows     int           `json:"rows,omitempty" doc:"Rows of the partitions that it owns."`
 
 	Certificate *Certificate `json:"certificate,omitempty" doc:"Absent if the node does not serve HTTPS."`
+	LastBackup  time.Time    `json:"last_backup,omitzero" doc:"When the newest verified backup that it knows of began. Only for the operator."`
 }
 
 // Contact is how one node sees another member of the ring.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -28,4 +29,33 @@ func (c *Client) SetCommunityPicture(ctx context.Context, picture io.Reader) (so
 // RemoveCommunityPicture removes the community's image.
 func (c *Client) RemoveCommunityPicture(ctx context.Context) error {
 	return c.call(ctx, "DELETE", communityPath+"/picture", nil, nil)
+}
+
+// The types of the community's images and of its overview.
+type (
+	CommunityImage = social.CommunityImage
+	AdminOverview  = apitypes.AdminOverview
+	ActivityWeek   = apitypes.ActivityWeek
+)
+
+// The images of a community.
+const (
+	CommunityPicture = social.CommunityPicture
+	CommunityLogo    = social.CommunityLogo
+	CommunityIcon    = social.CommunityIcon
+)
+
+// SetCommunityImage is SetCommunityPicture for any of them.
+func (c *Client) SetCommunityImage(ctx context.Context, which CommunityImage, image io.Reader) (social.Community, error) {
+	return upload[social.Community](ctx, c, http.MethodPut, communityPath+"/"+string(which), image)
+}
+
+// RemoveCommunityImage removes one of them.
+func (c *Client) RemoveCommunityImage(ctx context.Context, which CommunityImage) error {
+	return c.call(ctx, "DELETE", communityPath+"/"+string(which), nil, nil)
+}
+
+// AdminOverview returns the health and the activity of the community. It needs an admin's or the operator's token.
+func (c *Client) AdminOverview(ctx context.Context) (out AdminOverview, err error) {
+	return out, c.call(ctx, "GET", "/v1/moderation/overview", nil, &out)
 }

@@ -102,3 +102,13 @@ func userPath(ref string) string { return "/v1/users/" + url.PathEscape(ref) }
 func postPath(id string) string  { return "/v1/posts/" + url.PathEscape(id) }
 
 func pageQuery(page social.PageRequest) string { return postQuery(page, nil) }
+
+// WithAncestors returns several posts, and those above them in their threads.
+func (c *Client) WithAncestors(ctx context.Context, ids ...string) (out social.Page[social.Post], err error) {
+	return out, c.call(ctx, "GET", "/v1/timelines/context?ids="+url.QueryEscape(strings.Join(ids, ",")), nil, &out)
+}
+
+// ConfirmDeletion deletes the account if the password is right.
+func (c *Client) ConfirmDeletion(ctx context.Context, password string) error {
+	return c.call(ctx, "POST", userPath(Me)+"/deletion", Proof{Password: password}, nil)
+}

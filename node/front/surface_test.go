@@ -231,6 +231,8 @@ func (f *surface) named(name string) string {
 		return "ada@example.org"
 	case "cron":
 		return "@daily"
+	case "accent":
+		return "#1e7f8c"
 	case "language", "languages":
 		return "en"
 	case "timeline":
@@ -385,7 +387,7 @@ func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 // restore or an import, which read their file before they check the rest, nor where one of several
 // members is required or the other account must be followed, which the document cannot express.
 func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
-	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason", "post"}, "moderate-reports": {"reason"}}[a.op.ID], field) {
+	if slices.Contains(map[string][]string{"add-passkey": {"credential"}, "get-passkey-ticket": {"credential"}, "ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason", "post"}, "moderate-reports": {"reason"}}[a.op.ID], field) {
 		return false
 	}
 	return a.op.RequestBody == nil || f.doc.bodySchema(a.op) != nil || field != "body"

@@ -5,16 +5,22 @@ import (
 	"io"
 	"net/http"
 	"reflect"
+	"slices"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
-const (
-	communityPath        = "/v1/community"
-	communityPicturePath = communityPath + "/picture"
-)
+const communityPath = "/v1/community"
+
+var communityImages = []social.CommunityImage{social.CommunityPicture, social.CommunityLogo, social.CommunityIcon}
+
+func isCommunityImage(path string) bool {
+	return slices.Contains(communityImages, social.CommunityImage(strings.TrimPrefix(path, communityPath+"/")))
+}
 
 func (a *api) communityRoutes() {
 	tags, refused := []string{"moderation"}, []int{http.StatusForbidden}
@@ -26,6 +32,7 @@ func (a *api) communityRoutes() {
 		if c.ContactUser != "" && !exchangeOf(ctx).seesMembers() {
 			c.ContactUser = ""
 		}
+		c.LacksEmail = a.SendsEmail != nil && !a.SendsEmail()
 		return with(c, err)
 	})
 	register(a, accountOrOperator, huma.Operation{
@@ -34,10 +41,21 @@ func (a *api) communityRoutes() {
 	}, func(ctx context.Context, in *struct{ Body social.CommunityPatch }) (*bodyReply[social.Community], error) {
 		return with(a.Moderation.Describe(ctx, viewer(ctx), in.Body))
 	})
+	for _, which := range communityImages {
+		a.communityImageRoutes(which)
+	}
+	register(a, accountOrOperator, moderationOp("get-admin-overview", http.MethodGet, "overview", "Get the health, the activity and the last backup, and what is lacking (admins)"),
+		func(ctx context.Context, _ *struct{}) (*bodyReply[apitypes.AdminOverview], error) {
+			return with(a.AdminOverview(ctx, viewer(ctx)))
+		})
+}
+
+func (a *api) communityImageRoutes(which social.CommunityImage) {
+	name, tags, refused := string(which), []string{"moderation"}, []int{http.StatusForbidden}
 	community := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Community](), true, "")
-	a.stream(accountOrOperator, a.setCommunityPicture, huma.Operation{
-		OperationID: "set-community-picture", Method: http.MethodPut, Path: communityPicturePath, Tags: tags, Errors: refused,
-		Summary:     "Upload the community's picture, as an admin",
+	a.stream(accountOrOperator, func(x *exchange) error { return a.setCommunityImage(x, which) }, huma.Operation{
+		OperationID: "set-community-" + name, Method: http.MethodPut, Path: communityPath + "/" + name, Tags: tags, Errors: refused,
+		Summary:     "Upload the community's " + name + ", as an admin",
 		Description: "Send the raw image, or a multipart form with a `file` part.",
 		RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{
 			"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
@@ -45,18 +63,18 @@ func (a *api) communityRoutes() {
 		Responses: map[string]*huma.Response{"200": {Description: "The community.", Content: map[string]*huma.MediaType{"application/json": {Schema: community}}}},
 	})
 	register(a, accountOrOperator, huma.Operation{
-		OperationID: "remove-community-picture", Method: http.MethodDelete, Path: communityPicturePath, Tags: tags, Errors: refused,
-		Summary: "Remove the community's picture, as an admin", DefaultStatus: http.StatusNoContent,
+		OperationID: "remove-community-" + name, Method: http.MethodDelete, Path: communityPath + "/" + name, Tags: tags, Errors: refused,
+		Summary: "Remove the community's " + name + ", as an admin", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
-		_, err := a.Moderation.SetCommunityPicture(ctx, viewer(ctx), nil)
+		_, err := a.Moderation.SetCommunityImage(ctx, viewer(ctx), which, nil)
 		return nil, err
 	})
 }
 
-func (a *api) setCommunityPicture(x *exchange) error {
+func (a *api) setCommunityImage(x *exchange, which social.CommunityImage) error {
 	var c social.Community
 	err := x.upload("", func(ctx context.Context, file io.Reader, _ string) (err error) {
-		c, err = a.Moderation.SetCommunityPicture(ctx, x.who, file)
+		c, err = a.Moderation.SetCommunityImage(ctx, x.who, which, file)
 		return err
 	}, func(context.Context, string) error { return nil })
 	if err != nil {

@@ -171,7 +171,7 @@ func (f fakeModeration) Document(ctx context.Context, kind social.DocumentKind) 
 func (f fakeModeration) SetDocument(ctx context.Context, who social.Identity, kind social.DocumentKind, in social.NewDocument) (social.Document, error) {
 	return social.Document{Text: in.Text + string(kind)}, f.write(ctx, who)
 }
-func (f fakeModeration) SetCommunityPicture(ctx context.Context, who social.Identity, _ io.Reader) (social.Community, error) {
+func (f fakeModeration) SetCommunityImage(ctx context.Context, who social.Identity, _ social.CommunityImage, _ io.Reader) (social.Community, error) {
 	return social.Community{Name: "Tea"}, f.write(ctx, who)
 }
 func (f fakeModeration) Filters(ctx context.Context, who social.Identity) ([]social.Filter, error) {

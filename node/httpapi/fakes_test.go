@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/crdt/causal"
+	"grapevine/node/apitypes"
 	"grapevine/node/client"
 	"grapevine/node/front/gateway"
 	"grapevine/services/content/posts"
@@ -118,6 +119,9 @@ func (f fakeUsers) Update(ctx context.Context, who social.Identity, ref string, 
 }
 func (f fakeUsers) Delete(ctx context.Context, who social.Identity, ref string) error {
 	return f.recordRefs(ref).write(ctx, who)
+}
+func (f fakeUsers) ConfirmDeletion(ctx context.Context, who social.Identity, ref, _ string) error {
+	return f.Delete(ctx, who, ref)
 }
 func (f fakeUsers) List(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.do(ctx, social.Identity{}, pageReq)
@@ -296,6 +300,9 @@ func (f fakePosts) Totals(context.Context, string) (posts.Totals, error) { retur
 func (f fakePosts) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	return &hello, f.recordRefs(id).do(ctx, viewer, social.PageRequest{})
 }
+func (f fakePosts) WithAncestors(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error) {
+	return f.Views(ctx, viewer, ids)
+}
 func (f fakePosts) Views(ctx context.Context, viewer social.Identity, _ []string) ([]*social.Post, error) {
 	return []*social.Post{&hello}, f.do(ctx, viewer, social.PageRequest{})
 }
@@ -428,6 +435,9 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 		Conversations: fakeConversations{w}, Filters: fakeFilters{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Passkeys: fakeSecurity{w}, SignOn: fakeSignOn{w}, Channels: fakeChannels{w},
 		ClusterSettings: fakeSetup{}, JoinTokens: fakeSetup{}, BackupList: fakeSetup{}, LostFiles: fakeSetup{},
 		Cluster: fakeCluster{w}, Rotation: fakeCluster{w}, Upgrade: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Secrets: secrets.NewKeyring(secrets.Secret{1}), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
+	}
+	c.AdminOverview = func(ctx context.Context, who social.Identity) (apitypes.AdminOverview, error) {
+		return apitypes.AdminOverview{Status: apitypes.HealthOK, Lacks: []string{}}, w.do(ctx, who, social.PageRequest{})
 	}
 	c.Restoring, c.Takeover, c.AccessList = fakeRestoring{}, fakeTakeover{w}, fakeAccessList{w}
 	c.Emoji, c.Federation = fakeEmoji{w}, fakeFederation{w}

@@ -7,6 +7,7 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -17,10 +18,12 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/node/apitypes"
 	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
 	"grapevine/services/content/media"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/social"
 	"grapevine/services/transfer/takeover/oldids"
 )
 
@@ -85,6 +88,8 @@ type Config struct {
 	ClusterSettings ClusterSettings
 	JoinTokens      JoinTokens
 	BackupList      BackupList
+	AdminOverview   func(context.Context, social.Identity) (apitypes.AdminOverview, error)
+	SendsEmail      func() bool
 	LostFiles       LostFiles
 
 	// Secrets encrypts cursors and event ids.

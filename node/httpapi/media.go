@@ -106,7 +106,7 @@ func (a *api) mediaRoutes() {
 // isMediaUpload reports whether the body of a request is an image, video or audio file.
 func isMediaUpload(r *http.Request) bool {
 	return r.Method == http.MethodPost && r.URL.Path == "/v1/media" ||
-		r.Method == http.MethodPut && (r.URL.Path == communityPicturePath || strings.HasPrefix(r.URL.Path, emojiPath+"/") ||
+		r.Method == http.MethodPut && (isCommunityImage(r.URL.Path) || strings.HasPrefix(r.URL.Path, emojiPath+"/") ||
 			strings.HasSuffix(r.URL.Path, "/avatar") || strings.HasSuffix(r.URL.Path, "/header"))
 }
 

@@ -41,7 +41,7 @@ type Moderation interface {
 	Document(ctx context.Context, kind social.DocumentKind) (social.Document, error)
 	SetDocument(ctx context.Context, who social.Identity, kind social.DocumentKind, in social.NewDocument) (social.Document, error)
 	// SetCommunityPicture removes the image if file is nil.
-	SetCommunityPicture(ctx context.Context, who social.Identity, file io.Reader) (social.Community, error)
+	SetCommunityImage(ctx context.Context, who social.Identity, which social.CommunityImage, file io.Reader) (social.Community, error)
 	Filters(ctx context.Context, who social.Identity) ([]social.Filter, error)
 	AddFilter(ctx context.Context, who social.Identity, in social.NewFilter) (social.Filter, error)
 	RemoveFilter(ctx context.Context, who social.Identity, id string) error

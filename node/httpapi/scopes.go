@@ -40,7 +40,7 @@ var scopeOperations = map[social.Scope]string{
 
 	"read:statuses": `get-post get-thread get-post-history list-quotes get-preview list-user-posts list-pins get-media-original get-media-preview get-media-video explain
 		home-timeline mentions-timeline public-timeline tag-timeline list-trending-tags list-conversations list-conversation-posts count-unread-conversations get-markers
-		list-trending-posts list-trending-links link-timeline`,
+		list-trending-posts list-trending-links link-timeline timeline-context`,
 	"write:statuses":      "set-reply-policy hide-reply unhide-reply create-post edit-post delete-post repost-post unrepost-post set-quote-policy revoke-quote vote set-marker",
 	"write:media":         "upload-media get-media describe-media delete-media",
 	"write:conversations": "read-conversation hide-conversation",
@@ -57,12 +57,12 @@ var scopeOperations = map[social.Scope]string{
 		set-notification-policy accept-notification-request dismiss-notification-request
 		publish create-channel delete-channel add-channel-member remove-channel-member`,
 
-	"admin:read":          "list-actions list-sign-up-rules list-filters list-servers list-domain-rules get-domain-impact export-blocklist list-relays list-blocklist-subscriptions list-removed-trends list-all-announcements",
+	"admin:read":          "get-admin-overview list-actions list-sign-up-rules list-filters list-servers list-domain-rules get-domain-impact export-blocklist list-relays list-blocklist-subscriptions list-removed-trends list-all-announcements",
 	"admin:read:accounts": "inspect-users get-account-links inspect-user inspect-posts list-staff list-user-actions list-moderation-notes",
 	"admin:read:reports":  "list-reports count-reports list-user-reports",
-	"admin:write":         "moderate moderate-reports add-sign-up-rule remove-sign-up-rule import-sign-up-rules add-moderation-note remove-moderation-note remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule import-blocklist add-relay remove-relay subscribe-to-blocklist set-blocklist-mode preview-blocklist apply-blocklist unsubscribe-from-blocklist list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
+	"admin:write":         "moderate moderate-reports add-sign-up-rule remove-sign-up-rule import-sign-up-rules add-moderation-note remove-moderation-note remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule import-blocklist add-relay remove-relay subscribe-to-blocklist set-blocklist-mode preview-blocklist apply-blocklist unsubscribe-from-blocklist list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture set-community-logo remove-community-logo set-community-icon remove-community-icon put-emoji update-emoji remove-emoji",
 
-	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
+	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user confirm-deletion give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor list-passkeys get-passkey-options add-passkey remove-passkey unlink-sso
 		create-access-key list-access-keys revoke-access-key list-access enable-access
 		get-auto-delete set-auto-delete export-for-owner

@@ -26,6 +26,7 @@ type Users interface {
 	Get(ctx context.Context, ref string) (social.User, error)
 	Update(ctx context.Context, who social.Identity, ref string, in social.UserPatch) (social.User, error)
 	Delete(ctx context.Context, who social.Identity, ref string) error
+	ConfirmDeletion(ctx context.Context, who social.Identity, ref, password string) error
 	List(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error)
 	// GetMany returns the users with the given ids, in order, omitting those that do not exist.
 	GetMany(ctx context.Context, ids []string) ([]social.User, error)
@@ -104,6 +105,7 @@ type Publishing interface {
 type Posts interface {
 	Totals(ctx context.Context, author string) (posts.Totals, error)
 	View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error)
+	WithAncestors(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error)
 	Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 	ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error)

@@ -103,6 +103,17 @@ func (a *api) timelineRoutes() {
 		OperationID: "public-timeline", Method: http.MethodGet, Path: "/v1/timelines/public", Tags: tags,
 		Summary: "List all public posts, without reposts, newest first", Description: directions,
 	}), a.publicTimeline)
+	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
+		OperationID: "timeline-context", Method: http.MethodGet, Path: "/v1/timelines/context", Tags: tags,
+		Summary: "Get several posts with those above them in their threads",
+		Description: "Send the `reply_to` of a page of posts. It returns up to 200 posts of 25 levels, each once. A thread ends at a post that you cannot see, " +
+			"or have muted or filtered out of Home.",
+	}), func(ctx context.Context, in *struct {
+		IDs []string `query:"ids" maxItems:"100" doc:"The IDs of posts, comma-separated. Unknown IDs are skipped."`
+	}) (*rawReply, error) {
+		found, err := a.Posts.WithAncestors(ctx, viewer(ctx), in.IDs)
+		return a.pageOfPosts(social.Page[*social.Post]{Items: found}, err)
+	})
 }
 
 // TagInput is the path parameter of a hashtag.

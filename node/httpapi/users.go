@@ -67,6 +67,15 @@ func (a *api) userRoutes() {
 	}, func(ctx context.Context, in *UserInput) (*struct{}, error) {
 		return nil, a.Users.Delete(ctx, viewer(ctx), in.User)
 	})
+	register(a, account, huma.Operation{
+		OperationID: "confirm-deletion", Method: http.MethodPost, Path: "/v1/users/{user}/deletion", Tags: tags,
+		Summary: "Delete your account, if the password is right", DefaultStatus: http.StatusNoContent, Errors: []int{http.StatusForbidden},
+	}, func(ctx context.Context, in *struct {
+		UserInput
+		Body apitypes.Proof
+	}) (*struct{}, error) {
+		return nil, a.Users.ConfirmDeletion(ctx, viewer(ctx), in.User, in.Body.Password)
+	})
 }
 
 // maxIDs is the maximum number of account ids in a request.

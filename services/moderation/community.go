@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -84,6 +85,12 @@ func (s *Service) Describe(ctx context.Context, who social.Identity, patch socia
 	change.setText("name", patch.Name)
 	change.setText("description", patch.Description)
 	change.setText("contact", patch.Contact)
+	if patch.Accent != nil {
+		if !accent.MatchString(*patch.Accent) {
+			return social.Community{}, social.InvalidField("accent", "must be a colour such as #1e7f8c, or empty")
+		}
+		change.set("accent", strings.ToLower(*patch.Accent))
+	}
 	if patch.Rules != nil {
 		rules, err := tidyRules(*patch.Rules)
 		if err != nil {
@@ -100,6 +107,8 @@ func (s *Service) Describe(ctx context.Context, who social.Identity, patch socia
 	}
 	return s.changeCommunity(ctx, by, change)
 }
+
+var accent = regexp.MustCompile(`^(#[[:xdigit:]]{6})?$`)
 
 func tidyRules(rules []string) ([]string, error) {
 	tidied := make([]string, len(rules))
@@ -127,8 +136,8 @@ func (s *Service) contactUser(ctx context.Context, ref string) (string, error) {
 	return id, err
 }
 
-// SetCommunityPicture replaces the community's image. A nil file removes it. It requires an admin.
-func (s *Service) SetCommunityPicture(ctx context.Context, who social.Identity, file io.Reader) (social.Community, error) {
+// SetCommunityImage replaces one of the community's images. A nil file removes it. It requires an admin.
+func (s *Service) SetCommunityImage(ctx context.Context, who social.Identity, which social.CommunityImage, file io.Reader) (social.Community, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
 	if err != nil {
 		return social.Community{}, err
@@ -136,7 +145,7 @@ func (s *Service) SetCommunityPicture(ctx context.Context, who social.Identity, 
 	var picture *social.Media
 	var use []store.Mutation
 	if file != nil {
-		m, err := s.Media.UploadCommunityPicture(ctx, file)
+		m, err := s.Media.UploadCommunityImage(ctx, which, file)
 		if err != nil {
 			return social.Community{}, err
 		}
@@ -149,10 +158,22 @@ func (s *Service) SetCommunityPicture(ctx context.Context, who social.Identity, 
 		if err != nil {
 			return social.Community{}, fmt.Errorf("list pictures of the community: %w", err)
 		}
-		for _, e := range former {
-			change.mutations = append(change.mutations, schema.EndMedia(e.Key)...)
+		c, err := s.readCommunity(tx)
+		if err != nil {
+			return c, err
 		}
-		change.set("picture", picture)
+		isKept := map[string]bool{}
+		for other, m := range c.Images() {
+			if m != nil && other != which {
+				isKept[m.ID] = true
+			}
+		}
+		for _, e := range former {
+			if !isKept[schema.Other(e.Key)] {
+				change.mutations = append(change.mutations, schema.EndMedia(e.Key)...)
+			}
+		}
+		change.set(string(which), picture)
 		return s.changeCommunity(tx, by, change)
 	})
 }

@@ -35,7 +35,7 @@ type Jobs interface {
 // Media is the part of services/content/media used to store the evidence of reports and the community's
 // image.
 type Media interface {
-	UploadCommunityPicture(ctx context.Context, r io.Reader) (social.Media, error)
+	UploadCommunityImage(ctx context.Context, which social.CommunityImage, r io.Reader) (social.Media, error)
 	Preserve(ctx context.Context, owner string, file social.Media, report string) (string, error)
 	Reinstate(ctx context.Context, id string) (social.Media, error)
 	Hashes(ctx context.Context, thorough bool, ids ...string) (schema.FileHashes, error)

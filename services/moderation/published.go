@@ -59,6 +59,9 @@ func (s *Service) PeerCount(ctx context.Context) int { return len(s.peers(ctx)) 
 
 // PublishedPeers returns their domains, or none unless admins have published them. Callers must not modify the list.
 func (s *Service) PublishedPeers(ctx context.Context) ([]string, error) {
+	if !s.Policy.KnownFederation().Mode.On() {
+		return nil, nil
+	}
 	if settings, err := s.Settings(ctx); err != nil || !settings.PublishPeers {
 		return nil, err
 	}

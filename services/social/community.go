@@ -12,6 +12,12 @@ type Community struct {
 	Picture     *Media    `json:"picture,omitempty"`
 	UpdatedAt   time.Time `json:"updated_at,omitzero" required:"false" doc:"When an admin last changed any of this."`
 
+	Logo   *Media `json:"logo,omitempty" doc:"Shown beside the name."`
+	Icon   *Media `json:"icon,omitempty" doc:"For browser tabs and home screens: a PNG of 512 × 512 pixels."`
+	Accent string `json:"accent,omitempty" doc:"A colour as #rrggbb. Pages lighten or darken it as far as their contrast needs."`
+
+	LacksEmail bool `json:"lacks_email,omitempty" doc:"The operator has not set up email, so members get none. Only in the reply to GET."`
+
 	HasTerms         bool `json:"has_terms,omitempty" doc:"Whether there are terms of service, at /v1/community/terms and on the page /terms-of-service."`
 	HasPrivacyPolicy bool `json:"has_privacy_policy,omitempty" doc:"Whether there is a privacy policy, at /v1/community/privacy-policy and on the page /privacy-policy."`
 }
@@ -24,6 +30,25 @@ type CommunityPatch struct {
 	Rules       *[]string `json:"rules,omitempty" maxItems:"30" nullable:"false" doc:"Replaces all rules. Each has at most 500 characters, and after an empty line an explanation of up to 1,500."`
 	Contact     *string   `json:"contact,omitempty" maxLength:"254"`
 	ContactUser *string   `json:"contact_user,omitempty" maxLength:"64" doc:"A user ID or @name."`
+	Accent      *string   `json:"accent,omitempty" maxLength:"7" doc:"A colour as #rrggbb."`
+}
+
+// CommunityImage names one of the images of a Community.
+type CommunityImage string
+
+// The images of a Community.
+const (
+	CommunityPicture CommunityImage = "picture"
+	CommunityLogo    CommunityImage = "logo"
+	CommunityIcon    CommunityImage = "icon"
+)
+
+// IconSide is the width and the height of a community's icon, in pixels.
+const IconSide = 512
+
+// Images returns all the images. One that is not set is nil.
+func (c Community) Images() map[CommunityImage]*Media {
+	return map[CommunityImage]*Media{CommunityPicture: c.Picture, CommunityLogo: c.Logo, CommunityIcon: c.Icon}
 }
 
 // DefaultCommunityName is the name of a community whose admin has not set one.

@@ -37,6 +37,7 @@ var notCarried = map[string]map[string]string{
 		"user.disabled":       "only for moderators", "user.sensitive": "only for moderators", "user.unconfirmed": "only for moderators",
 		"post.card": "is fetched from the link", "user.origin.emoji.category": "other servers send none", "post.origin.emoji.category": "other servers send none",
 		"post.media.remote_url": "members' files have none", "post.media.unavailable": "members' files never are",
+		"post.media.processing": "only shortly after an upload", "user.verified_links.url": "the page links to the old profile", "user.verified_links.verified_at": "likewise",
 	},
 	"import": {
 		"user.id": "stays", "user.username": "stays", "user.created_at": "stays", "user.role": "is given by others", "user.standing": "is given by others",

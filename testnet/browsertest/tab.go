@@ -170,3 +170,20 @@ func Command[P, R any](p *Tab, name cdp.Command[P, R], parameters P) R {
 	}
 	return result
 }
+
+// InAccountMenu clicks an item of the menu beside the account.
+func (p *Tab) InAccountMenu(selector string) {
+	p.T.Helper()
+	p.Click("#account .menu > button")
+	p.Click("#account .popup " + selector)
+}
+
+// LogOut logs out, and keeps no drafts.
+func (p *Tab) LogOut() {
+	p.T.Helper()
+	p.InAccountMenu("[data-act=log-out]")
+	p.Visible("dialog [type=submit]")
+	p.Run(`document.querySelector('dialog [name=keep]')?.click()`)
+	p.Click("dialog [type=submit]")
+	p.Until(`!document.querySelector('#account .menu')`)
+}

@@ -77,7 +77,7 @@ func workerLeavesTheRest(t *testing.T, s *browsertest.Fixture) {
 	}
 
 	p.Do(chromedp.Navigate(x.URL + "/home"))
-	p.Click("#account button")
+	p.LogOut()
 	p.Keeps(false, a.ID)
 	p.Do(chromedp.Navigate(x.URL + "/@passer"))
 	p.Shows(".public-page", "for all to see")
@@ -152,7 +152,7 @@ func homeIsKept(t *testing.T, s *browsertest.Fixture) {
 	p.CheckLayout("offline")
 	p.Do(chromedp.EmulateViewport(1400, 900)) // wide enough for the button that logs out
 
-	p.Click("#account button")
+	p.LogOut()
 	p.Keeps(false, reader.ID, "keeper", "keptwriter", "a grey day", picture)
 }
 

@@ -25,6 +25,7 @@ func TestOutbox(t *testing.T) {
 		"a post is not repeated once the server may have forgotten its key":     forgottenKey,
 		"posts wait for their own account":                                      waitsForItsAccount,
 		"it works without workers and locks, as on plain HTTP":                  withoutWorkers,
+		"a post is not sent after Discard, or under the next account":           stoppedInTime,
 	})
 }
 
@@ -173,7 +174,7 @@ func refusedIsKept(t *testing.T, s *browsertest.Fixture) {
 	p.Reload()
 	p.Shows("#unsent", "1 post was not sent")
 	p.Click("#unsent")
-	p.Shows("#outbox .wrong", "there is no such post")
+	p.Shows("#outbox .wrong", "The post that you are replying to")
 	p.Until(`document.querySelectorAll('#outbox > li').length === 1`)
 	p.Screenshot("outbox-refused", 390, 800)
 	p.Run(`navigator.clipboard.writeText = async (text) => { window.copied = text }`)
@@ -224,12 +225,11 @@ func waitsForItsAccount(t *testing.T, s *browsertest.Fixture) {
 
 	x.Cut()
 	queue(p, "not lost silently", 1)
-	p.Click("#account button")
+	p.InAccountMenu("[data-act=log-out]")
 	p.Shows("dialog", "1 post has not been sent")
 	p.Press("Cancel")
 	p.Visible("#unsent")
-	p.Click("#account button")
-	p.Press("Discard and log out")
+	p.LogOut()
 	p.Keeps(false, next.ID, "not lost silently")
 	wantPosts(next)
 }
@@ -284,4 +284,35 @@ func TestAPostIsSentOnceIfItsNodeDiesAfterWriting(t *testing.T) {
 		wantRepeats(t, attempts, 2)
 		wantPosts(a, want...)
 	}
+}
+
+// stoppedInTime acts while the outbox is asking whose the token is, which is its last request before the post.
+func stoppedInTime(t *testing.T, s *browsertest.Fixture) {
+	a, next := s.Join(t, "hesitant"), s.Join(t, "bystander")
+	p, x := s.Behind(next, "/home")
+	addAccount(p, a)
+	during := func(text string, act func()) {
+		x.Cut()
+		queue(p, text, 1)
+		p.Run(`{ const really = fetch; window.goOn = null; window.fetch = async (url, options) => {
+			const reply = await really(url, options);
+			if (url === '/v1/sessions/current' && options.signal) { window.fetch = really; await new Promise(resolve => { window.goOn = resolve }) }
+			return reply } }`)
+		x.Mend()
+		p.Until(`Boolean(goOn)`)
+		act()
+		awaitEmptyOutbox(p)
+		p.Run(`goOn()`)
+		p.Post("afterwards") // it is sent behind the other
+	}
+	during("discarded", func() {
+		p.Click("#unsent")
+		p.Press("Discard")
+		p.Click("dialog [type=submit]")
+	})
+	during("mine", func() { switchTo(p, "@bystander") })
+	wantPosts(next, "afterwards")
+	switchTo(p, "@hesitant")
+	p.Shows(".post", "mine")
+	wantPosts(a, "afterwards", "mine")
 }

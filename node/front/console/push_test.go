@@ -210,7 +210,7 @@ func TestPushMessagesAreShownAndLeadToTheirViews(t *testing.T) {
 	p.Eventually(`return !localStorage.subscribed && (await fetch('/api/v1/push/subscription', { headers: { Authorization: 'Bearer ' + localStorage.token } })).status === 404`)
 	p.Press("Turn on push notifications")
 	p.Visible("#push [name=follow]")
-	p.Click("#account button")
+	p.LogOut()
 	p.Eventually(`return !localStorage.subscribed && !localStorage.push && ` + shownNotifications + `.length === 0`)
 
 	logInAs(p, bo)

@@ -42,7 +42,7 @@ func login(t *testing.T, s *browsertest.Fixture) {
 	} }`)
 	p.GoTo("/lists")
 	p.Until(`held.length > 0`)
-	other.Click("#account button")
+	other.LogOut()
 	p.Visible("#login") // here, too
 
 	// A late response does not reach the next account.
@@ -142,7 +142,7 @@ func phone(t *testing.T, s *browsertest.Fixture) {
 	onScreen := `[...document.querySelectorAll('#nav a, main a, main button')].filter(n => { const box = n.getBoundingClientRect(); return box.width > 0 && box.top >= 0 && box.bottom <= innerHeight && box.left >= 0 && box.right <= innerWidth }).map(n => n.textContent || n.ariaLabel)`
 	p.Until(`['Home', 'Search', 'Notifications', 'Menu'].every(name => ` + onScreen + `.some(text => text.startsWith(name)))`)
 	p.GoTo("/menu")
-	p.Until(`['Channels', 'Lists', 'Profile', 'Settings', 'About', 'Log out'].every(name => ` + onScreen + `.includes(name))`)
+	p.Until(`['Channels', 'Lists', 'Profile', 'Settings', 'About', 'Switch account or log out'].every(name => ` + onScreen + `.includes(name))`)
 
 	// The cluster stays hidden until a member opens it.
 	p.Until(`!/Cluster|node-/.test(document.body.textContent)`)

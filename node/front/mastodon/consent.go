@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
 	"grapevine/node/locales"
 	"grapevine/services/accounts/oauth"
@@ -40,6 +41,7 @@ func (c *call) locale() *locales.Locale {
 type consentPage struct {
 	Community, Host string
 	Nonce           string // of the style sheet and the script
+	Accent          template.CSS
 	Message         string
 	Detail          string // the English original of a Message that says less
 
@@ -209,6 +211,7 @@ func (c *call) show(status int, page consentPage) error {
 	_, page.Host, _ = strings.Cut(c.base, "://")
 	community, _ := c.f.Moderation.Community(c.ctx) // optional for the page
 	page.Nonce, page.Community = rand.Text(), cmp.Or(community.Name, social.DefaultCommunityName)
+	page.Accent = template.CSS(console.AccentSheet(community.Accent))
 	var body bytes.Buffer
 	l := c.locale()
 	if err := consentTemplate(l).Execute(&body, page); err != nil {

@@ -29,7 +29,7 @@ func (f *Front) instanceRoutes() {
 	f.handle("GET /api/v1/instance/activity", anyone, "", f.activity)
 	f.handle("GET /api/v1/instance/peers", anyone, "", func(c *call) (any, error) { return f.Moderation.PublishedPeers(c.ctx) })
 	f.handle("GET /api/v1/peers/search", anyone, "", f.searchPeers)
-	f.handle("GET /api/v1/instance/domain_blocks", visitor, "", f.publishedBlocks)
+	f.handle("GET /api/v1/instance/domain_blocks", anyone, "", f.publishedBlocks)
 	f.handle("GET /api/v1/instance/languages", anyone, "", func(*call) (any, error) { return postLanguages(), nil })
 	f.handle("GET /api/v1/instance/translation_languages", anyone, "", func(*call) (any, error) { return struct{}{}, nil })
 	f.documentRoutes()
@@ -191,7 +191,7 @@ func (c *call) instanceV2(about community) (any, error) {
 	return object{
 		"domain": c.handleDomain(), "title": about.Name, "description": about.summary(), "languages": languages,
 		"version": c.f.compatibleVersion(), "api_versions": object{"mastodon": apiVersion}, "source_url": c.base + "/docs",
-		"thumbnail": c.thumbnail(about), "icon": none{}, "rules": about.rules(), "configuration": configuration,
+		"thumbnail": c.thumbnail(about), "icon": c.icons(about), "rules": about.rules(), "configuration": configuration,
 		"usage":         object{"users": object{"active_month": totals.Active}},
 		"contact":       object{"email": about.email(site), "account": contact},
 		"registrations": object{"enabled": about.open(), "approval_required": about.signUp == social.SignUpApproval, "reason_required": false, "message": nil, "url": about.signUpURL},
@@ -223,10 +223,20 @@ func (f *Front) searchPeers(c *call) (any, error) {
 }
 
 func (f *Front) publishedBlocks(c *call) (any, error) {
+	if c.authorize(&route{need: visitor}) != nil {
+		c.who = social.Identity{} // like the other routes of the instance, it refuses no token
+	}
 	blocks, err := f.Moderation.PublishedBlocks(c.ctx, c.who)
 	all := make([]object, len(blocks))
 	for i, b := range blocks {
 		all[i] = object{"domain": b.Domain, "digest": b.Digest, "severity": b.Action.Severity(), "comment": nullable(b.Comment)}
 	}
 	return all, err
+}
+
+func (c *call) icons(about community) []object {
+	if about.Icon == nil {
+		return []object{}
+	}
+	return []object{{"src": c.base + about.Icon.URL, "size": "512x512"}}
 }

@@ -273,7 +273,7 @@ func TestOnlyALoginTokenReplacesThePasswordOnTheConsentPage(t *testing.T) {
 
 	asksForPassword := func(what string, r reply) {
 		t.Helper()
-		if body := string(r.body); r.status != 401 || !strings.Contains(body, `type="password"`) || strings.Contains(body, "<script") || strings.Contains(body, login) {
+		if body := string(r.body); r.status != 401 || !strings.Contains(body, `type="password"`) || strings.Contains(body, "getItem('token')") || strings.Contains(body, login) {
 			t.Errorf("%s: %d %s", what, r.status, body)
 		}
 	}

@@ -84,7 +84,7 @@ var visibilityRules = []visibilityRule{
 	{nothing, "POST", "accounts, lists, media, /api/v2/media, /oauth/userinfo", ""},
 	{nothing, "GET", "notifications, notifications/unread_count, notifications/requests, notifications/requests/merged, conversations, markers, push/subscription", ""},
 	{nothing, "GET", "/api/v2/notifications, /api/v2/notifications/unread_count, /api/v2/notifications/policy, filters, /api/v2/filters", ""},
-	{nothing, "POST", "notifications/clear, markers, push/subscription, filters, /api/v2/filters", ""},
+	{nothing, "POST", "notifications/clear, /api/v2/notifications/clear, markers, push/subscription, filters, /api/v2/filters", ""},
 	{nothing, "GET", "notifications/policy, domain_blocks", ""},
 	{nothing, "POST", "domain_blocks", "domain=far.example"},
 	{nothing, "DELETE", "domain_blocks", "domain=far.example"},

@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 )
@@ -10,19 +11,23 @@ import (
 func manifest(v *visit) error {
 	type object = map[string]any
 	c := v.community(communityWait)
+	icons := []object{
+		{"src": iconPath, "sizes": "192x192", "type": "image/png"},
+		{"src": largeIconPath, "sizes": "512x512", "type": "image/png"},
+		// It is opaque, and its drawing is within the circle that every mask keeps.
+		{"src": largeIconPath, "sizes": "512x512", "type": "image/png", "purpose": "maskable"},
+	}
+	if c.Icon != nil {
+		icons = []object{{"src": c.Icon.URL, "sizes": "512x512", "type": "image/png"}}
+	}
 	shortcut := func(name, path string) object {
-		return object{"name": name, "url": path, "icons": []object{{"src": iconPath, "sizes": "192x192", "type": "image/png"}}}
+		return object{"name": name, "url": path, "icons": icons[:1]}
 	}
 	body, err := json.Marshal(object{
 		"id": "/", "name": c.Name, "short_name": c.Name, "description": summary(c),
 		"lang": v.Language, "start_url": "/", "scope": "/", "display": "standalone",
-		"background_color": "#f7f3ef", "theme_color": "#ffffff", // --ground and --card in theme.css
-		"icons": []object{
-			{"src": iconPath, "sizes": "192x192", "type": "image/png"},
-			{"src": largeIconPath, "sizes": "512x512", "type": "image/png"},
-			// It is opaque, and its drawing is within the circle that every mask keeps.
-			{"src": largeIconPath, "sizes": "512x512", "type": "image/png", "purpose": "maskable"},
-		},
+		"background_color": "#f7f3ef", "theme_color": cmp.Or(c.Accent, "#ffffff"), // --ground and --card in theme.css
+		"icons": icons,
 		"shortcuts": []object{
 			shortcut(v.T("New post"), "/share"), shortcut(v.T("Notifications"), "/notifications"),
 			shortcut(v.T("Messages"), "/messages"), shortcut(v.T("Search"), "/search"),

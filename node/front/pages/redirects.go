@@ -89,7 +89,6 @@ func redirectRoutes() []route {
 		{termsPath + "/{date}", termsPath},
 		{"/manifest", "/manifest.webmanifest"},
 		{"/manifest.json", "/manifest.webmanifest"},
-		{"/favicon.ico", iconPath},
 	}), newRoute("/web/{rest...}", everyone, withoutPrefix), newRoute("/deck/{rest...}", everyone, withoutPrefix))
 }
 

@@ -26,7 +26,7 @@ func TestMembersOnlyCommunityShowsNothingOnAnyRoute(t *testing.T) {
 		open := []string{"/about", "/terms", "/terms-of-service", "/privacy-policy", "/manifest.webmanifest", "/robots.txt"}
 		logIn := s.get(http.StatusUnauthorized, "/@nobody").has("Tea Club", "Log in", "/pages/pages.js").lacks("secret").text
 		fill := func(pattern, name, id, tag string) string {
-			path := strings.NewReplacer("{name}", name, "{id}", id, "{tag}", tag).Replace(pattern)
+			path := strings.NewReplacer("{name}", name, "{id}", id, "{tag}", tag, "{colour}", "1e7f8c").Replace(pattern)
 			return regexp.MustCompile(`\{.*?\}`).ReplaceAllString(path, "x")
 		}
 		for _, pattern := range pages.Patterns() {

@@ -32,6 +32,16 @@ func (w *Worker) Problems() []apitypes.HealthProblem {
 	}}
 }
 
+// Last returns when the newest sound backup that this node knows of began, or the zero time.
+func (w *Worker) Last() time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.isDamaged {
+		return time.Time{}
+	}
+	return w.last
+}
+
 // metrics exports the worker's backup state.
 type metrics struct{ w *Worker }
 

@@ -194,6 +194,7 @@ func TestNoBlockIsRemovedWhileAReceiptIsDamaged(t *testing.T) {
 		c.files.set("a")
 		c.start("a", nil)
 		time.Sleep(30 * time.Minute)
+		synctest.Wait() // for the check that is due at the same instant
 		c.create("catalog-ours/20000101T000100Z-a.verified")
 		c.files.set("b")
 		time.Sleep(time.Hour)

@@ -83,6 +83,7 @@ type Config struct {
 	Loopback bool
 	// LacksFFmpeg is set if the node cannot convert videos.
 	LacksFFmpeg bool
+	LastBackup  func() time.Time // optional
 	// Settings names the settings in use that should be set on all nodes or on none.
 	Settings func() []string
 	// LostFiles returns the files with blocks that this node should have, and that no node has.

@@ -219,7 +219,9 @@ func (s *Service) report(ctx context.Context, flags byte) (report, error) {
 	}
 	if flags&wantPublic == 0 {
 		links := s.Links(ctx)
-		r.Links = &links
+		if r.Links = &links; s.cfg.LastBackup != nil {
+			r.LastBackup = s.cfg.LastBackup()
+		}
 	}
 	if flags&wantPartitions == 0 {
 		return r, nil

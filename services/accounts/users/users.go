@@ -341,6 +341,14 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 	return nil
 }
 
+// ConfirmDeletion is Delete for a device that others may have their hands on.
+func (s *Service) ConfirmDeletion(ctx context.Context, who social.Identity, ref, password string) error {
+	if _, err := s.reauthenticate(ctx, who, ref, "password", password); err != nil {
+		return err
+	}
+	return s.Delete(ctx, who, ref)
+}
+
 // Own returns the user that ref names, which must be the authenticated user.
 func (s *Service) Own(ctx context.Context, who social.Identity, ref string) (social.User, error) {
 	if who.Anonymous() {

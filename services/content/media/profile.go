@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"grapevine/services/content/media/pictures"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -39,14 +40,20 @@ func (s *Service) SetPicture(ctx context.Context, who social.Identity, user soci
 	return s.setURL(ctx, user, place, m.URL, schema.UseMedia(schema.ProfilePicture(user.ID, m.ID)))
 }
 
-// UploadCommunityPicture stores an image that has the width of a header and belongs to no account.
+// UploadCommunityImage stores an image that has the width of a header and belongs to no account.
 // Like any upload, it is deleted after a day unless something uses it.
-func (s *Service) UploadCommunityPicture(ctx context.Context, r io.Reader) (social.Media, error) {
+func (s *Service) UploadCommunityImage(ctx context.Context, which social.CommunityImage, r io.Reader) (social.Media, error) {
+	switch which {
+	case social.CommunityLogo:
+		return s.uploadPicture(ctx, social.Operators, r, Avatar.side)
+	case social.CommunityIcon:
+		return s.uploadPicture(ctx, social.Operators, r, social.IconSide, s.processor.Square)
+	}
 	return s.uploadPicture(ctx, social.Operators, r, Header.side)
 }
 
 // uploadPicture stores an image, scaled down to at most side pixels each way.
-func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, side int) (social.Media, error) {
+func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, side int, steps ...func(context.Context, pictures.Picture, int) (pictures.Picture, error)) (social.Media, error) {
 	r, add := s.screened(r, s.add)
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := detectPicture(body)
@@ -54,6 +61,11 @@ func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, 
 		return social.Media{}, err
 	}
 	p, err := s.picture(ctx, kind, body, side)
+	for _, step := range steps {
+		if err == nil {
+			p, err = step(ctx, p, side)
+		}
+	}
 	if err != nil {
 		return social.Media{}, err
 	}

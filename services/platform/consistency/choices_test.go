@@ -14,9 +14,9 @@ import (
 var choices = map[string]int{
 	"consistency.Brief":           6,
 	"consistency.Confirm":         24,
-	"consistency.Everyone":        31,
+	"consistency.Everyone":        32,
 	"consistency.FromAll":         2,
-	"consistency.GetConfirmed":    13,
+	"consistency.GetConfirmed":    15,
 	"consistency.Latest":          13,
 	"consistency.LatestOf":        2,
 	"consistency.Majority":        40,

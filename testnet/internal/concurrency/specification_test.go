@@ -299,7 +299,7 @@ var notifications = []check{
 	}},
 	repeat{send: each{`POST /v1/notifications/read {"up_to":"$notification"}`}, read: `GET /v1/notifications/unread`, shows: `{"count":0}`},
 	repeat{given: each{`GET /v1/notifications?$notification`}, read: `GET /v1/notifications`, shows: none, send: each{
-		`DELETE /v1/notifications`, `DELETE /v1/notifications/$notification`, `POST /api/v1/notifications/clear`,
+		`DELETE /v1/notifications`, `DELETE /v1/notifications/$notification`, `POST /api/v1/notifications/clear`, `POST /api/v2/notifications/clear`,
 		`POST /api/v1/notifications/$mastodon_notice/dismiss`, `POST /api/v2/notifications/$notification_group/dismiss`,
 	}},
 	repeat{read: `GET /v1/notifications/requests`, shows: none, send: each{
@@ -379,14 +379,18 @@ var jobs = []check{
 }
 
 var community = []check{
-	patch{send: each{`admin: PATCH /v1/community`}, fields: changes{`{"rules":["be kind"]}`: "", `{"contact_user":"$me"}`: ""}},
+	patch{send: each{`admin: PATCH /v1/community`}, fields: changes{`{"rules":["be kind"]}`: "", `{"contact_user":"$me"}`: "", `{"accent":"#1e7f8c"}`: ""}},
 	merge{read: `GET /v1/community`, changes: changes{
 		`admin: PUT /v1/community/terms {"text":"terms"}`:            `{"has_terms":true}`,
 		`admin: PUT /v1/community/privacy-policy {"text":"privacy"}`: `{"has_privacy_policy":true}`,
 		`admin: PUT /v1/community/picture $image`:                    `{"picture":{}}`,
+		`admin: PUT /v1/community/logo $image`:                       `{"logo":{}}`,
+		`admin: PUT /v1/community/icon $image`:                       `{"icon":{}}`,
 		`admin: PATCH /v1/community {"name":"Vineyard"}`:             `{"name":"Vineyard"}`,
 	}},
 	repeat{send: each{`admin: DELETE /v1/community/picture`}, read: `GET /v1/community`, shows: `{"picture":null}`},
+	repeat{send: each{`admin: DELETE /v1/community/logo`}, read: `GET /v1/community`, shows: `{"logo":null}`},
+	repeat{send: each{`admin: DELETE /v1/community/icon`}, read: `GET /v1/community`, shows: `{"icon":null}`},
 
 	repeat{send: each{`admin: PUT /v1/emoji/grape $image`}, undo: each{`admin: DELETE /v1/emoji/grape`}, read: `GET /v1/emoji`, shows: one},
 	patch{given: each{`admin: PUT /v1/emoji/grape $image`}, send: each{`admin: PATCH /v1/emoji/grape`}, read: `GET /v1/emoji`, fields: changes{
@@ -397,7 +401,7 @@ var community = []check{
 
 // settings ends its cluster, because it restricts sign-ups.
 var settings = []check{
-	patch{send: each{`admin: PATCH /v1/moderation/settings`}, except: map[string]string{"members_only": "it excludes federation"}},
+	patch{send: each{`admin: PATCH /v1/moderation/settings`}, except: map[string]string{"members_only": "it excludes federation", "require_staff_two_factor": "it shuts the sender out"}},
 }
 
 var announcements = []check{
@@ -619,10 +623,15 @@ var exempt = map[string]each{
 		`POST /v1/password-resets`, `POST /v1/moderation/users/{user}/reset`, `POST /api/v1/emails/confirmations`, `POST /oauth/authorize`,
 		`POST /v1/users/{user}/two-factor`,
 	},
+	"it needs an authenticator or a provider; services/accounts races the steps that work once": {
+		`POST /v1/passkeys/tickets`, `POST /v1/users/{user}/passkeys`, `POST /v1/users/{user}/passkeys/{id}/remove`, `POST /v1/sso/tickets`, `POST /v1/sso/accounts`,
+		`POST /v1/sso/links`, `POST /v1/users/{user}/sso/unlink`, `PUT /v1/cluster/sso`, `DELETE /v1/cluster/sso`,
+	},
+	"it checks the password, and then is DELETE /v1/users/{user}":                              {`POST /v1/users/{user}/deletion`},
 	"if an older position wins, changes are only delivered again, which consumers must expect": {`POST /v1/changes/groups/{name}`},
 	"it needs a trending link, and then does what the routes for tags and posts do":            {adminTrends + `links/{id}/approve`, adminTrends + `links/{id}/reject`},
 	"it writes nothing": {
 		`POST /oauth/userinfo`, `POST /api/v1/admin/measures`, `POST /api/v1/admin/canonical_email_blocks/test`, `POST /v1/suspended/export`,
-		`POST /api/v1/collections`, `POST /api/v1/statuses/{id}/translate`,
+		`POST /api/v1/collections`, `POST /api/v1/statuses/{id}/translate`, `POST /v1/passkeys/challenges`, `POST /v1/users/{user}/passkeys/options`, `POST /v1/sso/flows`,
 	},
 }

@@ -36,7 +36,7 @@ func threadWriting(t *testing.T, s *browsertest.Fixture) {
 	describe(p, "The sea")
 	p.CheckLayout("thread")
 	p.Press("Post all")
-	p.Shows(".field:has([aria-label='Option 2']) .wrong", "is listed twice")
+	p.Shows(".field:has([aria-label='Option 2']) .wrong", "must differ")
 
 	p.Reload()
 	p.Has("#post-text", "two")

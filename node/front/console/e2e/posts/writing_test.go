@@ -145,7 +145,7 @@ func drafts(t *testing.T, s *browsertest.Fixture) {
 	p.Reload()
 	p.Send("#login", "username", "drafts", "password", "a long password")
 	p.Until(`document.querySelector('#post-text')?.value === 'half a thought'`)
-	p.Click("#account button")
+	p.LogOut()
 	p.Visible("#login")
 	p.Until(`![localStorage, sessionStorage].flatMap(Object.keys).some(name => name.startsWith('draft'))`)
 }
@@ -327,7 +327,7 @@ func pollEditing(t *testing.T, s *browsertest.Fixture) {
 	p.Focused("[aria-label='Option 3']")
 	p.Keys("red")
 	p.Click("dialog .main")
-	p.Shows(".field:has([aria-label='Option 3']) .wrong", "is listed twice")
+	p.Shows(".field:has([aria-label='Option 3']) .wrong", "must differ")
 	p.Fill("[aria-label='Option 3']", "White")
 	p.Click("button[aria-label='Content warning']")
 	p.Click("button[aria-label=Schedule]")

@@ -1,14 +1,16 @@
 // Starts the app.
 
+import { on } from './core/live';
+import { renewLogins, revoke } from './core/login';
+import { applyAppearance } from './shell/theme';
 import './styles/index.css';
 import { effect } from '@preact/signals';
 import { render } from 'preact';
-import { api } from './core/api';
 import { ignore } from './core/http';
 import { loadCatalog, number } from './core/i18n';
 import { goLive } from './core/live';
 import { followLinks } from './core/router';
-import { onViewerChange, viewer, viewerID } from './core/session';
+import { onViewerChange, viewerID } from './core/session';
 import { announceNotifications } from './notifications/announce';
 import { startOffline } from './offline/start';
 import { App } from './shell/app';
@@ -27,13 +29,11 @@ const hour = 3_600_000;
 
 /** Reads what may have changed on another device, and the URLs of images, which may expire. What is stored stays in use if that fails. */
 async function loadShared() {
-  const id = viewerID.peek();
-  if (id) {
+  void renewLogins();
+  void revoke();
+  if (viewerID.peek()) {
     void recount();
     void loadPostingDefaults();
-    api.get('/v1/sessions/current').then(({ user }) => {
-      if (id === viewerID.peek() && JSON.stringify(user) !== JSON.stringify(viewer.peek())) viewer.value = user;
-    }, ignore);
   }
   await loadCommunity();
   if (!isShutOut.peek()) await loadEmoji().catch(ignore);
@@ -41,6 +41,7 @@ async function loadShared() {
 
 async function start() {
   applyTheme();
+  applyAppearance();
   explainMissingScripts();
   const shared = loadShared();
   // A first visit must learn whether the community is for members only. Later ones have that stored.
@@ -54,6 +55,7 @@ async function start() {
   });
   followLinks((path) => match(path) !== undefined);
   goLive();
+  on('refresh', () => revoke());
   announceNotifications();
   startOffline();
   addEventListener('keydown', onKey);

@@ -8,13 +8,18 @@ import { messageKey } from '../src/core/message-key';
 
 export const localesDir = fileURLToPath(new URL('../../../../locales/', import.meta.url));
 
-/** The welcome uses the settings' import too. */
 const isDeferred = (sources: string) =>
-  sources.split(/\s+/).every((file) => /^src\/(moderation\/|settings\/(?!import|own|parts))/.test(file));
+  sources
+    .split(/\s+/)
+    .every((file) =>
+      /^src\/(moderation\/|settings\/|jobs\/|messages\/channel|compose\/scheduled|notifications\/requests|welcome\/steps|offline\/push-settings)/.test(
+        file,
+      ),
+    );
 
 /**
  * Lets the app import a PO file as a map from the keys of messages to their translations. Fuzzy and incomplete
- * entries are left out. With ?deferred it gets the messages of only Moderation and Settings, and otherwise the rest.
+ * entries are left out. With ?deferred it gets the messages of only the views that routes.ts marks as rare, and otherwise the rest.
  */
 export const catalogs: Plugin = {
   name: 'catalogs',

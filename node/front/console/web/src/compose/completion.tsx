@@ -6,6 +6,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { api } from '../core/api';
 import { hasStatus } from '../core/http';
 import { t } from '../core/i18n';
+import { toASCII } from '../core/input';
 import type { User } from '../core/types';
 import { isComposing } from '../ui/composing';
 import { EmojiImage } from '../ui/emoji';
@@ -22,7 +23,7 @@ interface Offer {
   isGuess?: boolean;
 }
 
-const mentionOrTag = /(?<![\p{L}\p{N}_/])([@#])([\p{L}\p{N}_]+(?:[\w.-]*@[\w.:-]*)?)$/u;
+const mentionOrTag = /(?<![\p{L}\p{N}_/])([@#])([\p{L}\p{M}\p{N}_]+(?:[\w.-]*@[\w.:-]*)?)$/u;
 const shortcode = /(?<!\S)(:)([\p{L}\p{N}_+][\p{L}\p{N}_+-]+)$/u;
 const wholeName = /^(@?)([^@].*)$/;
 const pause = 150; // milliseconds after the last keystroke
@@ -144,7 +145,7 @@ export function useCompletion(id: string, pick?: (user: User) => void) {
   const isOpen = offers.length > 0;
 
   function word() {
-    const before = field.current?.value.slice(0, field.current.selectionStart ?? 0) ?? '';
+    const before = field.current?.value.slice(0, field.current.selectionStart ?? 0).replace(/[！-～]/g, toASCII) ?? '';
     if (/^[\w@]/.test(field.current?.value.slice(before.length) ?? '')) return []; // the caret is within a word
     return (pick ? wholeName.exec(before) : (mentionOrTag.exec(before) ?? shortcode.exec(before))) ?? [];
   }

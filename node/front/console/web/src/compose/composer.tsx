@@ -1,5 +1,6 @@
 // The form that writes and edits posts, threads and messages.
 
+import { isComposing } from '../ui/composing';
 import './compose.css';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { messageOf, Problem } from '../core/http';
@@ -84,7 +85,7 @@ export function Composer({ id, task, startsCompact, takesFocus, onSent, onDiscar
   function show(error: unknown) {
     if (!form.current?.isConnected) return sayError(error);
     const isAtField = error instanceof Problem && error.field && find(`.field > [name="${CSS.escape(error.field)}"]`);
-    setWrong(isAtField ? { text: error.text, field: error.field } : { text: messageOf(error) });
+    setWrong(isAtField ? { text: error.message, field: error.field } : { text: messageOf(error) });
   }
 
   async function submit() {
@@ -117,7 +118,7 @@ export function Composer({ id, task, startsCompact, takesFocus, onSent, onDiscar
   }
 
   function onKeyDown(event: KeyboardEvent) {
-    if (event.key !== 'Enter' || event.isComposing) return;
+    if (event.key !== 'Enter' || isComposing(event)) return;
     const sends = event.ctrlKey || event.metaKey;
     if (sends || event.target instanceof HTMLInputElement) event.preventDefault(); // Enter in a one-line field would publish
     if (sends) form.current?.requestSubmit();

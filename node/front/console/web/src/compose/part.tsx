@@ -1,7 +1,8 @@
 // The fields of one post in a composer.
 
 import { useRef } from 'preact/hooks';
-import { t, tc } from '../core/i18n';
+import { isRightToLeft, t, tc } from '../core/i18n';
+import { directionOf, meaningOf } from '../core/input';
 import { isTouch } from '../core/preferences';
 import { viewer } from '../core/session';
 import { IconButton } from '../ui/button';
@@ -70,7 +71,7 @@ function Text({ id, writing, part, index }: Props) {
         {...named}
         {...completion.attributes}
         id={id}
-        dir="auto"
+        dir={directionOf(part.text, isRightToLeft(writing.language))}
         rows={1}
         data-emoji
         aria-label={label}
@@ -97,7 +98,13 @@ export function PartFields({ onEnter, onRemoved, ...props }: Props & { onEnter: 
 
   function takeFiles(event: Event, data: DataTransfer | null) {
     if (!data?.files.length) return;
-    event.preventDefault();
+    const meant = meaningOf(
+      data.getData('text/plain'),
+      data.types,
+      [...data.files].map((file) => file.name),
+    );
+    if (meant === 'text' && event.type === 'paste') return;
+    if (meant === 'files' || event.type === 'drop') event.preventDefault();
     attach(writing, part.id, data.files);
   }
 

@@ -3,6 +3,7 @@
 import { useRef } from 'preact/hooks';
 import { ignore, Problem } from '../core/http';
 import { t } from '../core/i18n';
+import { toASCII } from '../core/input';
 import type { User } from '../core/types';
 import { findUser } from '../store/resolve';
 import { holdUsers, userOf } from '../store/users';
@@ -22,7 +23,9 @@ function add(writing: Writing, users: User[]) {
 /** Adds the accounts whose usernames were typed in full. Any other name stays in the field. */
 async function addTyped(writing: Writing) {
   const typed = writing.typedName.peek();
-  const names = typed.split(/,|\s(?=@)/).flatMap((name) => name.trim() || []);
+  const names = toASCII(typed)
+    .split(/[,،、]|\s(?=@)/)
+    .flatMap((name) => name.trim() || []);
   const find = (name: string) =>
     findUser(`@${name.replace(/^@/, '')}`).catch((error) => {
       const isUnknown = error instanceof Problem && !error.isTemporary;
@@ -54,7 +57,7 @@ export function Recipients({ id, writing }: { id: string; writing: Writing }) {
 
   function onKeyDown(event: KeyboardEvent) {
     if (completion.onKeyDown(event) || isComposing(event)) return;
-    if (event.key === 'Enter') addTyped(writing).catch((problem) => sayError(problem instanceof Problem ? problem.text : problem));
+    if (event.key === 'Enter') addTyped(writing).catch(sayError);
     if (event.key === 'Backspace' && !writing.typedName.peek()) remove(to.at(-1));
   }
 

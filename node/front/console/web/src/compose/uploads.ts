@@ -35,7 +35,7 @@ async function uploadFile(writing: Writing, id: string, { file, progress, droppe
   } catch (error) {
     if (isDisconnected(error)) throw error;
     if (!(error instanceof Problem && error.isTemporary)) writing.changeAttachment(id);
-    throw new Error(`${file.name}: ${error instanceof Problem ? error.text : messageOf(error)}`);
+    throw new Error(`${file.name}: ${messageOf(error)}`);
   } finally {
     progress.value = undefined;
   }

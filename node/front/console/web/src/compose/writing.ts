@@ -3,6 +3,7 @@
 import { effect, type Signal, signal, untracked } from '@preact/signals';
 import { draftNames, draft as storedDraft } from '../core/drafts';
 import { newKey } from '../core/http';
+import { ownLanguage } from '../core/i18n';
 import { onViewerChange, viewerID } from '../core/session';
 import { postingDefaults } from '../store/posting';
 import { Registry } from '../store/registry';
@@ -73,7 +74,7 @@ export class Writing {
   }
 
   get language() {
-    return this.draft.language ?? postingDefaults.value.language;
+    return this.draft.language ?? (this.task.replyTo?.language || postingDefaults.value.language || ownLanguage);
   }
 
   /** The server does not allow otherwise. */
@@ -212,7 +213,7 @@ export function writingOf(task: Task) {
 onViewerChange(() => {
   for (const writing of writings.values()) writing.dropFiles();
   writings.clear();
-  queueMicrotask(listRedrafts); // a login deletes the drafts of another account
+  listRedrafts();
 });
 
 addEventListener('storage', ({ key }) => {

@@ -1,32 +1,40 @@
-// Unsent input. It survives navigation, closed dialogs, reloads and expired sessions.
+// Unsent input, apart for each account. It survives navigation, closed dialogs, reloads and expired sessions.
 
+import { effect } from '@preact/signals';
+import { isKept, keepLogin, logins, viewerID } from './session';
 import { restore, save } from './stored';
 
-const prefix = 'draft ';
+const prefixOf = (user = viewerID.peek() ?? 'visitor') => `drafts ${user} `;
 
 /** Returns the stored value of a name. Posts are kept in localStorage; other forms only for the life of the tab. */
-export const draft = <T extends object>(name: string, storage = sessionStorage) => ({
-  get: (): Partial<T> => restore<T>(storage, prefix + name) ?? {},
-  set: (value: Partial<T> = {}) => save(storage, prefix + name, Object.keys(value).length > 0 ? JSON.stringify(value) : undefined),
-});
+export function draft<T extends object>(name: string, storage = sessionStorage) {
+  const key = prefixOf() + name;
+  return {
+    get: (): Partial<T> => restore<T>(storage, key) ?? {},
+    set: (value: Partial<T> = {}) => save(storage, key, Object.keys(value).length > 0 ? JSON.stringify(value) : undefined),
+  };
+}
 
-/** Returns the names of the drafts in localStorage. */
-export const draftNames = () => Object.keys(localStorage).flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length) : []));
+/** Returns the names of the member's drafts in localStorage. */
+export const draftNames = () =>
+  Object.keys(localStorage).flatMap((key) => (key.startsWith(prefixOf()) ? key.slice(prefixOf().length) : []));
 
-export function clearDrafts(storages = [localStorage, sessionStorage]) {
-  for (const storage of storages) {
-    for (const name of Object.keys(storage)) if (name.startsWith(prefix)) storage.removeItem(name);
+// Earlier releases keep the drafts of one account, which one of them names.
+const owner = restore<{ user: string }>(localStorage, 'draft owner')?.user;
+if (owner && !isKept(owner)) keepLogin({ id: owner });
+for (const storage of [localStorage, sessionStorage]) {
+  for (const [key, value] of Object.entries(storage).filter(([key]) => key.startsWith('draft '))) {
+    storage.removeItem(key);
+    if (key !== 'draft owner') save(storage, key.replace('draft ', prefixOf(owner)), value);
   }
 }
 
-/** Deletes the drafts if they were written by another account. */
-export function claimDrafts(user: string) {
-  const owner = draft<{ user: string }>('owner', localStorage);
-  if ((owner.get().user ?? user) !== user) clearDrafts();
-  owner.set({ user });
-}
-
-// Another tab has logged out, or logged in to another account.
-addEventListener('storage', ({ key, oldValue }) => {
-  if (key === `${prefix}owner` && oldValue) clearDrafts([sessionStorage]);
+effect(() => {
+  void [logins.value, viewerID.value];
+  for (const storage of [localStorage, sessionStorage]) {
+    for (const key of Object.keys(storage)) {
+      const [kind, user = ''] = key.split(' ');
+      if (kind === 'drafts' && !key.startsWith(prefixOf()) && !isKept(user)) storage.removeItem(key);
+    }
+  }
 });

@@ -2,28 +2,19 @@
 
 import { signal } from '@preact/signals';
 import { serverNow, setClock } from './clock';
-import { language, plural, t } from './i18n';
+import { explain } from './errors';
+import { language, t } from './i18n';
 import { endSession, seen, token, viewerID } from './session';
 import type { Schemas } from './types';
 
 /** False from a request that found no server until one that does. */
 export const isReachable = signal(true);
 
-/** Rewords the errors of schema validation. */
-function plain(text: string) {
-  const [, sign, digits] = /^expected length ([<>])= (\d+)$/.exec(text) ?? [];
-  const n = Number(digits);
-  if (sign === '<') return plural(n, 'Enter at most {count} character', 'Enter at most {count} characters');
-  if (sign === '>')
-    return n === 1 ? t('This field is required') : plural(n, 'Enter at least {count} character', 'Enter at least {count} characters');
-  return text.replace(/^expected string to be /, 'This must be ');
-}
-
 /** A failed request. Its status is 0 if there was no response. */
 export class Problem extends Error {
   readonly field: string | undefined;
-  /** The message without the name of the field. */
-  readonly text: string;
+  /** As the server has worded it. The message is for the reader. */
+  readonly detail: string;
 
   constructor(
     readonly status: number,
@@ -31,9 +22,9 @@ export class Problem extends Error {
     /** How many milliseconds the server asks to wait before another attempt. */
     readonly retryAfter = 0,
   ) {
-    const text = plain(problem.detail || problem.title || t('The server returned status {status}', { status: String(status) }));
-    super(problem.field ? `${problem.field}: ${text}` : text);
-    this.text = text;
+    const { detail = '', field = '', title } = problem; // the app's own have no title, and are translated
+    super(title || !detail ? explain(status, field, detail) : detail);
+    this.detail = detail;
     this.field = problem.field;
   }
 

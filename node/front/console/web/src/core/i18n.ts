@@ -18,6 +18,9 @@ export const languages = ['en', ...loaders.keys()];
 const base = (tag: string) => tag.split('-')[0]?.toLowerCase() ?? '';
 const wanted = [preferences.language.value, ...navigator.languages];
 
+/** The reader's language, even if the app lacks it. */
+export const ownLanguage = base(wanted.find(Boolean) ?? '');
+
 /** The language of the app's text. */
 export let language = wanted.map(base).find((code) => languages.includes(code)) ?? 'en';
 
@@ -37,7 +40,7 @@ export async function loadCatalog() {
   document.documentElement.dir = isRightToLeft() ? 'rtl' : 'ltr';
 }
 
-/** Adds the messages of Moderation and Settings, which are half of all. They are in English if that fails. */
+/** Adds the messages of Moderation, Settings and other rare views, which are half of all. They are in English if that fails. */
 export async function loadDeferredCatalog() {
   Object.assign(
     catalog,
@@ -47,7 +50,7 @@ export async function loadDeferredCatalog() {
   );
 }
 
-export const isRightToLeft = () => ['ar', 'fa', 'he', 'ur'].includes(language);
+export const isRightToLeft = (tag = language) => ['ar', 'fa', 'he', 'ps', 'sd', 'ug', 'ur', 'yi'].includes(base(tag));
 
 function format(text: string, values: Values = {}) {
   return text.replace(/\{(\w+)\}/g, (placeholder, name: string) => {

@@ -1,18 +1,38 @@
 // Logging in and out.
 
-import { batch } from '@preact/signals';
+import { batch, computed } from '@preact/signals';
 import { api } from './api';
-import { claimDrafts, clearDrafts } from './drafts';
-import { endSession, seen, token, viewer } from './session';
+import { serverNow } from './clock';
+import type { Options } from './http';
+import { hasStatus, ignore } from './http';
+import type { Login } from './session';
+import { endSession, isKept, keepLogin, logins, seen, token, viewer, viewerID } from './session';
+import { storedJSON } from './stored';
 import type { Schemas, User } from './types';
 
-export function begin(newToken: string, user: User) {
-  claimDrafts(user.id);
+type Session = NonNullable<Login['inactive']>;
+
+/** The other accounts that are logged in. */
+export const inactive = computed(() => (logins.value ?? []).flatMap((login) => (login.id !== viewerID.value && login.inactive) || []));
+
+/** Uses another account, or none. The one in use stays logged in. */
+export function switchTo(next?: Session) {
+  const user = viewer.peek();
+  if (user) keepLogin({ id: user.id, inactive: { token: token.peek(), seen: seen.peek(), user } });
   batch(() => {
-    token.value = newToken;
-    seen.value = '';
-    viewer.value = user;
+    token.value = next?.token ?? '';
+    seen.value = next?.seen ?? '';
+    viewer.value = next?.user;
   });
+  if (next) keepLogin({ id: next.user.id });
+}
+
+export function begin(newToken: string, user: User) {
+  const replaced = inactive.peek().find((session) => session.user.id === user.id);
+  if (replaced) void revoke(replaced.token);
+  // A stranger to this browser must not find what expired sessions have left.
+  if (!isKept(user.id)) logins.value = logins.peek()?.filter((login) => login.inactive);
+  switchTo({ token: newToken, seen: '', user });
 }
 
 /** Returns the new account. If it has a standing, it is awaiting approval or confirmation. */
@@ -27,31 +47,51 @@ export async function logIn(body: Schemas['Login']) {
   begin(session.token, session.user);
 }
 
-interface Leaver {
-  /** Resolves to false if the member would rather stay. */
-  confirm(): Promise<boolean>;
-  forget(): Promise<unknown>;
+/** Tokens last 30 days, and are renewed after one. */
+const renewWithin = 29 * 86_400_000;
+
+/** Returns a session with its account as it is now and, if that is due, a new token. */
+async function refreshed(bearer: string, options?: Options) {
+  const { user, expires_at } = await api.get('/v1/sessions/current', {}, options);
+  const isDue = Date.parse(expires_at) - serverNow() < renewWithin;
+  const renewed = isDue ? await api.post('/v1/sessions/current/renew', {}, { token: bearer }).catch(ignore) : undefined; // it is tried hourly
+  return { user, token: renewed?.token ?? bearer };
 }
 
-const leavers: Leaver[] = [];
-
-/** Is for what outlasts an expired session, and is deleted only when the member logs out. */
-export const onLogOut = (leaver: Leaver) => void leavers.push(leaver);
-
-export async function logOut(everywhere = false) {
-  for (const { confirm } of leavers) if (!(await confirm())) return;
-  for (const { forget } of leavers) await forget();
-  try {
-    await api.delete(everywhere ? '/v1/sessions' : '/v1/sessions/current');
-  } finally {
-    endSession();
-    clearDrafts();
+/** Keeps all accounts logged in, and up to date. */
+export async function renewLogins() {
+  const bearer = token.peek();
+  const now = bearer && (await refreshed(bearer).catch(ignore));
+  if (now && bearer === token.peek() && now.user.id === viewerID.peek()) {
+    token.value = now.token;
+    if (JSON.stringify(now.user) !== JSON.stringify(viewer.peek())) viewer.value = now.user;
+  }
+  for (const session of inactive.peek()) {
+    const other = await refreshed(session.token, { token: session.token }).catch((error) => (hasStatus(error, 401) ? undefined : session));
+    if (inactive.peek().some((s) => s.token === session.token))
+      keepLogin({ id: session.user.id, inactive: other && { ...session, ...other } });
   }
 }
 
-/** Is like logOut, for an account that has been deleted with its sessions. There is nothing to stay for. */
-export async function forgetAccount() {
-  await Promise.allSettled(leavers.map(({ forget }) => forget()));
-  endSession();
-  clearDrafts();
+/** The tokens of accounts that have logged out while the server could not be told. */
+const unrevoked = storedJSON<string[]>('unrevoked');
+
+/** Ends some sessions and those, and reports whether none is left. */
+export async function revoke(...tokens: string[]) {
+  if (tokens.length > 0) unrevoked.value = [...(unrevoked.peek() ?? []), ...tokens];
+  for (const bearer of unrevoked.peek() ?? []) {
+    const failure = await api
+      .delete('/v1/sessions/current', {}, { token: bearer, signal: AbortSignal.timeout(10_000) })
+      .catch((error) => error);
+    if (failure?.isTemporary) return false;
+    const rest = unrevoked.peek()?.filter((other) => other !== bearer);
+    unrevoked.value = rest?.length ? rest : undefined;
+  }
+  return true;
+}
+
+/** Leaves an account, and deletes all that the browser has kept for it. */
+export function forgetAccount(id = viewerID.peek()) {
+  if (id === viewerID.peek()) endSession();
+  logins.value = logins.peek()?.filter((login) => login.id !== id);
 }

@@ -16,6 +16,7 @@ import { Avatar, Handle, Name } from '../ui/user';
 import { actOnReports, sayDone } from './bulk';
 import { byAccount, canActOn, isComplaint, openReportsAbout, type Report, reloadAll, restricts, subjectOf } from './data';
 import { Duration, endOf } from './duration';
+import { categories } from './wording';
 
 export type Act = Exclude<Schemas['NewBulkAction']['action'], 'assign' | 'unassign'>;
 
@@ -184,6 +185,23 @@ export const ActButtons = ({ acts, target, label }: { acts: Act[]; target: Targe
     ))}
   </>
 );
+
+export function ClassifyButton({ reports }: { reports: Report[] }) {
+  async function classify({ reason }: Values) {
+    for (const { id } of reports) await api.post('/v1/moderation/actions', { body: { action: 'classify', report: id, reason } });
+    await reloadAll();
+  }
+  const choice = <Select label={t('Reason')} name="reason" options={categories()} defaultValue={reports[0]?.reason} />;
+  return (
+    <Button
+      class="small"
+      data-action="classify"
+      onClick={() => ask({ title: t('Change reason'), about: reports[0]?.id }, classify, choice)}
+    >
+      {t('Change reason')}
+    </Button>
+  );
+}
 
 export const AssignButton = ({ reports }: { reports: Report[] }) => (
   <Button class="small" data-action="assign" onClick={() => askToAssign(reports)}>

@@ -36,7 +36,7 @@ function batchesOf(reports: Report[], { action }: Order) {
 function showFailures(failures: Failure[], total: number) {
   const lines = new Map<string, Failure & { count: number }>();
   for (const failure of failures) {
-    const key = `${failure.report.user} ${failure.problem.text}`;
+    const key = `${failure.report.user} ${failure.problem.message}`;
     lines.set(key, { ...failure, count: (lines.get(key)?.count ?? 0) + 1 });
   }
   openDialog(t('Some reports were skipped'), (close) => (
@@ -52,7 +52,7 @@ function showFailures(failures: Failure[], total: number) {
             <AccountLink id={report.user} name={report.username} />{' '}
             <span class="dim">{plural(count, '{count} report', '{count} reports')}</span>
             <p class="danger" dir="auto">
-              {problem.text}
+              {problem.message}
             </p>
           </li>
         ))}
@@ -106,6 +106,6 @@ export async function actOnReports(reports: Report[], order: Order, key: string)
   }
   const [first] = failures;
   if (!first) return sayDone(deeds);
-  if (failures.length === reports.length && failures.every((f) => f.problem.text === first.problem.text)) throw first.problem;
+  if (failures.length === reports.length && failures.every((f) => f.problem.message === first.problem.message)) throw first.problem;
   setTimeout(() => showFailures(failures, reports.length)); // after the dialog that asked has closed
 }

@@ -84,6 +84,8 @@ export function NewRule({ usual, domain: given }: { usual: Rule['action']; domai
     const body = {
       action: chosen(actions, values.action) ?? usual,
       comment: values.comment,
+      public_comment: values.public_comment,
+      obfuscate: Boolean(values.obfuscate),
       reject_media: Boolean(values.reject_media),
       reject_reports: Boolean(values.reject_reports),
     };
@@ -130,6 +132,8 @@ export function NewRule({ usual, domain: given }: { usual: Rule['action']; domai
       <Check label={t('Refuse its media')} name="reject_media" />
       <Check label={t('Ignore its reports')} name="reject_reports" />
       <Input label={t('Comment')} name="comment" maxLength={1000} />
+      <Input label={t('Public comment')} name="public_comment" maxLength={1000} />
+      <Check label={t('Hide a part of its name in the public list')} name="obfuscate" />
       <Submit>{t('Add rule')}</Submit>
     </Form>
   );

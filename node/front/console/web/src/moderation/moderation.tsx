@@ -10,6 +10,7 @@ import { Empty, Page } from '../ui/page';
 import { Sections } from '../ui/sections';
 import { Account } from './account';
 import { Announcements } from './announcements';
+import { Appearance } from './appearance';
 import { Blocklists } from './blocklists';
 import { CommunityDetails } from './community';
 import { CustomEmoji } from './emoji';
@@ -18,12 +19,14 @@ import { WordFilters } from './filters';
 import { Joining } from './joining';
 import { AuditLog, Resolved } from './log';
 import { Members } from './members';
+import { Overview } from './overview';
 import { ReviewedPost } from './posts';
 import { Queue } from './queue';
 import { Relays } from './relays';
 import { Servers } from './servers';
 import { SignUpRules } from './sign-ups';
 import { Trends } from './trends';
+import { Webhooks } from './webhooks';
 import './moderation.css';
 
 interface Section {
@@ -41,6 +44,7 @@ const Accounts = ({ id }: { id: string }) => (id ? <Account reference={id} /> : 
 const groups = (): { title?: string; sections: Section[] }[] => [
   {
     sections: [
+      { name: 'overview', label: t('Overview'), icon: 'info', View: Overview, isForAdmins: true },
       { name: 'open', label: t('Reports'), icon: 'flag', View: Queue },
       { name: 'resolved', label: t('Resolved'), icon: 'check', View: Resolved },
       { name: 'user', label: t('Members'), icon: 'people', View: Accounts },
@@ -60,8 +64,10 @@ const groups = (): { title?: string; sections: Section[] }[] => [
     title: t('Setup'),
     sections: [
       { name: 'community', label: t('Community'), icon: 'home', View: CommunityDetails, isForAdmins: true },
+      { name: 'appearance', label: t('Appearance'), icon: 'media', View: Appearance, isForAdmins: true },
       { name: 'joining', label: t('Registrations'), icon: 'follow', View: Joining },
       { name: 'sign-ups', label: t('Sign-up rules'), icon: 'block', View: SignUpRules, isForAdmins: true },
+      { name: 'webhooks', label: t('Webhooks'), icon: 'send', View: Webhooks },
     ],
   },
   {

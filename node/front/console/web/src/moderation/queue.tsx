@@ -10,7 +10,7 @@ import { Button } from '../ui/button';
 import { classes } from '../ui/classes';
 import { Await, Empty, LoadMore, Tabs } from '../ui/page';
 import { Avatar } from '../ui/user';
-import { type Act, ActButtons, AssignButton, answersTo, MoreActs, possibleFor } from './actions';
+import { type Act, ActButtons, AssignButton, answersTo, ClassifyButton, MoreActs, possibleFor } from './actions';
 import { byAccount, canActOn, isComplaint, maxAtOnce, type Report, subjectOf, useList, withPeople } from './data';
 import { Byline, Facts, Section, StatePills } from './parts';
 import { ReportDetails } from './report';
@@ -61,6 +61,7 @@ export function OpenReports({ user, reports, selection }: Props) {
           <ActButtons acts={possibleFor(user, onAccount)} target={{ reports: complaints }} />
           <ActButtons acts={['dismiss']} target={{ reports: complaints }} label={complaints.length > 1 ? t('Dismiss all') : undefined} />
           <AssignButton reports={complaints} />
+          <ClassifyButton reports={complaints} />
           <MoreActs user={user} report={complaints.find((r) => r.profile)} />
         </div>
       )}

@@ -108,7 +108,7 @@ export function DeedText({ deed, hasPostLink = true }: { deed: Deed; hasPostLink
   );
 }
 
-const categories = (): Record<string, string> => ({
+export const categories = (): Record<string, string> => ({
   spam: t('Spam'),
   legal: t('Illegal content'),
   violation: t('Breaks the rules'),

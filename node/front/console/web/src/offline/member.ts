@@ -3,14 +3,16 @@
 import { clear, set } from 'idb-keyval';
 import { language, t } from '../core/i18n';
 import { viewerID } from '../core/session';
-import { pushWish } from './push-wish';
-import { keepOnlyOf } from './queue';
+import { community } from '../store/community';
+import { pushWish, settleWishes } from './push-wish';
+import { pruneQueue } from './queue';
 import { hasWorkers } from './register';
 import { type Member, memberStore, picturesCache, storedMember } from './shared';
 
 const describe = (id: string): Member => ({
   id,
   language,
+  icon: community.peek().icon?.url,
   titles: {
     mention: t('{name} mentioned you'),
     reply: t('{name} replied to your post'),
@@ -39,14 +41,8 @@ async function endNotifications() {
 
 /** Deletes what a member has read. One failure must not keep the rest. */
 async function forgetRead(id: string) {
-  for (const name of Object.keys(sessionStorage)) if (name.includes(id)) sessionStorage.removeItem(name);
+  for (const name of Object.keys(sessionStorage)) if (name.includes(id) && !name.startsWith('drafts ')) sessionStorage.removeItem(name);
   await Promise.allSettled([clear(memberStore), 'caches' in self && caches.delete(picturesCache), endNotifications()]);
-}
-
-/** Deletes the unsent posts and the choices of all but one account. Like drafts, they outlast an expired session. */
-export async function forgetOthers(id: string | undefined) {
-  if (pushWish.peek()?.user !== id) pushWish.value = undefined;
-  await keepOnlyOf(id);
 }
 
 /** The account that this tab last knew. Another tab may have deleted the stored one already. */
@@ -57,8 +53,9 @@ export async function settleMember() {
   const before = last ?? (await storedMember())?.id;
   const id = viewerID.peek();
   last = id;
+  settleWishes();
   if (before && before !== id) await forgetRead(before);
-  if (id) await Promise.all([set('member', describe(id), memberStore), forgetOthers(id)]);
+  await Promise.all([id && set('member', describe(id), memberStore), pruneQueue()]);
   // Mastodon's web app may have subscribed before a takeover, even for another account.
   if (id && !before && !pushWish.peek()) await endNotifications();
 }

@@ -9,11 +9,11 @@ import { copy } from '../ui/clipboard';
 import { confirmAction, openDialog } from '../ui/dialog';
 import { Icon } from '../ui/icon';
 import { Ago } from '../ui/time';
-import { discard, loadQueue, type Outgoing, type Waiting, waiting } from './queue';
+import { discard, type Outgoing, type Waiting, waiting } from './queue';
 import { retry } from './sender';
 
 const textOf = ({ body }: Outgoing) => [body.content_warning, body.text, ...(body.poll?.options ?? [])].filter(Boolean).join('\n');
-const countPosts = (threads: Waiting[]) => threads.reduce((sum, thread) => sum + thread.posts.length, 0);
+export const countPosts = (threads: Waiting[]) => threads.reduce((sum, thread) => sum + thread.posts.length, 0);
 
 async function askToDiscard({ id, triedAt, refusal }: Waiting) {
   const warning =
@@ -110,16 +110,5 @@ export function OutboxNotice() {
         </button>
       )}
     </div>
-  );
-}
-
-/** Resolves to whether the member wants to log out, if that would delete unsent posts. */
-export async function mayLoseUnsent() {
-  await loadQueue().catch(() => undefined); // without storage there are none
-  const count = countPosts(waiting.peek());
-  if (count === 0) return true;
-  return confirmAction(
-    { title: t('Log out and discard unsent posts?'), verb: t('Discard and log out') },
-    plural(count, '{count} post has not been sent. Logging out deletes it.', '{count} posts have not been sent. Logging out deletes them.'),
   );
 }

@@ -2,7 +2,7 @@
 
 import { computed, signal } from '@preact/signals';
 import { createStore, get, update } from 'idb-keyval';
-import { viewerID } from '../core/session';
+import { isKept, viewerID } from '../core/session';
 import type { Schemas } from '../core/types';
 
 export interface Outgoing {
@@ -76,10 +76,10 @@ export const changeThread = (id: string, how: (thread: Waiting) => Partial<Waiti
 
 export const discard = (id: string) => changeThread(id, () => ({ posts: [] }));
 
-/** Deletes what other accounts have left. */
-export async function keepOnlyOf(user: string | undefined) {
+/** Deletes what accounts have left that the browser no longer keeps. */
+export async function pruneQueue() {
   await loadQueue();
-  if (all.peek().some((w) => w.user !== user)) await changeQueue((threads) => threads.filter((w) => w.user === user));
+  if (all.peek().some((w) => !isKept(w.user))) await changeQueue((threads) => threads.filter((w) => isKept(w.user)));
 }
 
 tabs.onmessage = () => loadQueue();

@@ -45,7 +45,7 @@ function afterFailure({ failures }: Waiting, error: unknown): Partial<Waiting> {
   const problem = error instanceof Problem ? error : undefined;
   // After a 401 it waits for the member to log in again.
   if (problem && !problem.isTemporary && !hasStatus(problem, 401) && !hasStatus(problem, 408)) {
-    return { refusal: { status: problem.status, detail: problem.text, field: problem.field } };
+    return { refusal: { status: problem.status, detail: problem.message, field: problem.field } };
   }
   const wait = Math.min(firstWait * 2 ** failures, longestWait) * (0.75 + Math.random() / 4);
   const asked = Math.min(problem?.retryAfter ?? 0, longestRetryAfter);

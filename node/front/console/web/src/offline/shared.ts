@@ -14,6 +14,8 @@ export const isPicturePath = (path: string) => /^\/v1\/media\/[^/]+\/(preview|or
 export interface Member {
   id: string;
   language: string;
+  /** The community's, if it has one. */
+  icon?: string;
   /** The titles of notifications by their type, with {name} for the actor. The worker has no catalogues. */
   titles: Record<string, string>;
   /** The title of a notification whose details cannot be read. */

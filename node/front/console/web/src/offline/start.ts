@@ -2,12 +2,10 @@
 
 import { effect } from '@preact/signals';
 import { ignore } from '../core/http';
-import { onLogOut } from '../core/login';
-import { token, viewerID } from '../core/session';
+import { logins, token, viewerID } from '../core/session';
 import { unread } from '../store/unread';
 import { followHome } from './home-copy';
-import { forgetOthers, settleMember } from './member';
-import { mayLoseUnsent } from './outbox-view';
+import { settleMember } from './member';
 import { pushWish } from './push-wish';
 import { startWorker } from './register';
 import { startSending } from './sender';
@@ -21,11 +19,10 @@ export function startOffline() {
   startWorker();
   startSending();
   followHome();
-  onLogOut({ confirm: mayLoseUnsent, forget: () => forgetOthers(undefined).catch(ignore) });
 
   let settling: Promise<unknown> = Promise.resolve();
   effect(() => {
-    void [viewerID.value, token.value];
+    void [viewerID.value, token.value, logins.value?.length];
     settling = settling.then(settle).catch(ignore); // the app works without storage, and the next start tries again
   });
   effect(() => {

@@ -18,7 +18,7 @@ import { Poll } from './poll';
 import { LinkCard, previewOf } from './preview';
 import { filterLabel, gist } from './summary';
 
-type Choices = { isOpen?: boolean; isUnveiled?: boolean; isWhole?: boolean };
+type Choices = { isOpen?: boolean; isUnveiled?: boolean; isWhole?: boolean; picked?: number[] };
 
 /** What the reader has opened. It lasts while a post is scrolled out of view. */
 const choices = new WeakMap<HeldPost, Signal<Choices>>();
@@ -107,7 +107,7 @@ export function PostContent({ entry: { held, filtered }, isWhole }: { entry: Ent
           {post.media && (
             <Gallery media={post.media} warning={veil} isHidden={!isUnveiled} toggle={() => choose({ isUnveiled: !isUnveiled })} />
           )}
-          {post.poll && <Poll post={post} poll={post.poll} />}
+          {post.poll && <Poll post={post} poll={post.poll} picked={chosen.picked} setPicked={(picked) => choose({ picked })} />}
           {quoted && <Quote post={quoted} />}
           {card && <LinkCard card={card} hasImage={!veil} />}
         </>

@@ -4,6 +4,7 @@ import { decode, isBlurhashValid } from 'blurhash';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { t } from '../core/i18n';
 import { mayAnimate } from '../core/preferences';
+import { Recent } from '../core/recent';
 import type { Media } from '../core/types';
 import { openDialog } from '../ui/dialog';
 import { Icon } from '../ui/icon';
@@ -58,6 +59,9 @@ function Picture({ m, all, onError }: FileProps & { all: Media[] }) {
   );
 }
 
+/** How many seconds of each file the reader has played. */
+const played = new Recent<number>(100);
+
 // Width and height reserve a video's space before it loads. Only a video element shows the thumbnail of audio.
 // Preloading a remote file would make the server download all of it.
 function Player({ m, onError }: FileProps) {
@@ -67,6 +71,12 @@ function Player({ m, onError }: FileProps) {
     preload: m.remote_url ? 'none' : 'metadata',
     'aria-label': m.description || mediaKind(m),
     onError,
+    onTimeUpdate: ({ currentTarget: player }: { currentTarget: HTMLMediaElement }) =>
+      played.set(m.id, player.ended ? 0 : player.currentTime),
+    onLoadedMetadata({ currentTarget: player }: { currentTarget: HTMLMediaElement }) {
+      const at = played.get(m.id);
+      if (at) player.currentTime = at;
+    },
   } as const;
   if (!m.type.startsWith('video/') && !m.thumbnail) return <audio {...shared} />;
   const looping = isLoop(m) && { loop: true, muted: true, autoplay: mayAnimate() };

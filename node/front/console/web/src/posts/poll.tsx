@@ -1,4 +1,3 @@
-import { useState } from 'preact/hooks';
 import { api } from '../core/api';
 import { dateTime, percent, plural, t } from '../core/i18n';
 import { viewerID } from '../core/session';
@@ -22,12 +21,18 @@ function facts(poll: Schemas['Poll'], isFinal: boolean) {
   ];
 }
 
+interface Props {
+  post: Post;
+  poll: Schemas['Poll'];
+  picked?: number[];
+  setPicked(choices: number[]): void;
+}
+
 /**
  * Hides the results until the reader has voted, so that they do not sway the vote. Other servers count only
  * the first vote, so there the reader picks all choices before they are sent.
  */
-export function Poll({ post: { id, author, origin }, poll }: { post: Post; poll: Schemas['Poll'] }) {
-  const [picked, setPicked] = useState<number[]>([]);
+export function Poll({ post: { id, author, origin }, poll, picked = [], setPicked }: Props) {
   const chosen = poll.choices ?? picked;
   const hasResults = poll.closed || (!poll.hide_totals && Boolean(poll.choices || author === viewerID.value));
   const isOver = poll.closed || Boolean(origin && poll.choices);

@@ -1,5 +1,6 @@
 // A post with what it replies to and its replies; its likes, reposts and edit history.
 
+import { signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { replyTo } from '../compose/open';
 import { api } from '../core/api';
@@ -15,11 +16,11 @@ import { holdUsers } from '../store/users';
 import { Button } from '../ui/button';
 import { classes } from '../ui/classes';
 import { Await, Empty, LoadMore, Page, PagedList, Pending, topEdge } from '../ui/page';
-import { Prose } from '../ui/text';
 import { DateTime } from '../ui/time';
 import { Avatar, FollowButton, UserItem } from '../ui/user';
 import { asMember, pathOf } from './actions';
 import { PostCard } from './card';
+import { PostContent } from './content';
 import { ThreadAuthor } from './post-menu';
 
 const deepest = 3; // levels of replies that are indented
@@ -151,20 +152,36 @@ export const Reposts = ({ id }: { id: string }) => (
 );
 
 export function Versions({ id }: { id: string }) {
-  const loaded = useLoad(`history ${id}`, () =>
-    Promise.all([api.get('/v1/posts/{id}/history', { id, limit: 100 }), api.get('/v1/posts/{id}', { id })]),
-  );
+  const loaded = useLoad(`history ${id}`, async () => {
+    const [{ items }, now] = await Promise.all([api.get('/v1/posts/{id}/history', { id, limit: 100 }), api.get('/v1/posts/{id}', { id })]);
+    return items.map(({ at, text, html, media, poll, content_warning, sensitive }) => {
+      // An edit may have added the warning that an earlier version should have had.
+      const covers = { content_warning: content_warning || now.content_warning, sensitive: sensitive || now.sensitive };
+      const words = [text, ...(poll?.options ?? [])].join('\n○ ');
+      const post = signal<Post | null>({
+        ...now,
+        ...covers,
+        text: words,
+        html,
+        media,
+        entities: undefined,
+        poll: undefined,
+        card: undefined,
+      });
+      return { id: at, held: { id, post, changedAt: 0, pending: 0 }, filtered: now.filtered ?? [] };
+    });
+  });
   return (
     <Page title={t('Edit history')} back={`/post/${id}`}>
       <Await value={loaded}>
-        {([{ items }, { origin }]) => (
+        {(items) => (
           <ol class="plain feed">
             {items.map((version) => (
-              <li key={version.at} class="item">
+              <li key={version.id} class="item">
                 <span class="dim">
-                  <DateTime at={version.at} />
+                  <DateTime at={version.id} />
                 </span>
-                <Prose text={version.text} html={version.html} origin={origin} />
+                <PostContent entry={version} isWhole />
               </li>
             ))}
           </ol>

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { api } from '../core/api';
-import { hasStatus, messageOf, Problem } from '../core/http';
+import { hasStatus, messageOf } from '../core/http';
 import { t } from '../core/i18n';
 import { useLoad } from '../core/load';
 import type { Schemas } from '../core/types';
@@ -35,7 +35,7 @@ export function lookupOf(q: string): Lookup | undefined {
 function explain(error: unknown) {
   if (hasStatus(error, 404)) return t('No account or post was found at this address.');
   if (hasStatus(error, 503)) return t('The other server is not answering.');
-  return error instanceof Problem ? error.text : messageOf(error);
+  return messageOf(error);
 }
 
 type Outcome = { user?: string; entry?: Entry; failure?: string };

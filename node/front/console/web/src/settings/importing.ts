@@ -54,7 +54,7 @@ const isImported = (result: unknown): result is Schemas['Imported'] => result in
 
 function fail({ file, step }: Import, error: unknown) {
   let why = messageOf(error);
-  if (error instanceof Problem && error.field === 'body') why = `${file.name} ${error.text}`;
+  if (error instanceof Problem && error.field === 'body') why = `${file.name} ${error.message}`;
   if (why.startsWith('type: is required')) why = t('The file does not say what it lists. Choose that above.');
   step.value = { is: 'failed', why };
 }

@@ -5,12 +5,13 @@ import { navigate } from '../core/router';
 import { viewer } from '../core/session';
 import { Form, Input, Submit, type Values } from '../ui/form';
 import { Group, LinkRow } from './parts';
+import { PasswordProof } from './proof';
 
-async function deleteAccount({ confirm }: Values) {
-  const username = viewer.peek()?.username ?? '';
+async function deleteAccount({ confirm, password = '' }: Values) {
+  const { id, username = '' } = viewer.peek() ?? {};
   if (confirm?.toLowerCase() !== username.toLowerCase()) throw new Error(t('Type {username} to confirm.', { username }));
-  await api.delete('/v1/users/{user}', { user: 'me' });
-  await forgetAccount();
+  await api.post('/v1/users/{user}/deletion', { user: 'me', body: { password } });
+  forgetAccount(id);
   navigate('/', { replace: true });
 }
 
@@ -23,6 +24,7 @@ export const Removal = () => (
       <Form label={t('Delete account')} draft={false} onSubmit={deleteAccount}>
         <p>{t('This deletes your profile, posts, follows and lists. It cannot be undone.')}</p>
         <Input id="confirm" name="confirm" label={t('Type your username to confirm')} autocomplete="off" autocapitalize="none" required />
+        <PasswordProof />
         <Submit class="main danger">{t('Delete account permanently')}</Submit>
       </Form>
     </Group>

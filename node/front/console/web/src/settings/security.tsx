@@ -5,7 +5,7 @@ import { fill, plural, t } from '../core/i18n';
 import { logIn } from '../core/login';
 import { endSession, viewer } from '../core/session';
 import type { Schemas } from '../core/types';
-import { community } from '../store/community';
+import { community, noEmail } from '../store/community';
 import { Button } from '../ui/button';
 import { Secret } from '../ui/clipboard';
 import { ask, openDialog } from '../ui/dialog';
@@ -81,6 +81,7 @@ function Protections({ security, reload }: { security: Schemas['Security']; relo
   const address = (
     <>
       {email ? <bdi>{email}</bdi> : t('Not set. Without one, only a moderator can reset your password.')}
+      {community.value.lacks_email && <span class="line">{noEmail()}</span>}
       {unconfirmed && (
         <a class="line" href="/confirm">
           {fill(t('Enter the confirmation code sent to {address}'), { address: <bdi>{unconfirmed}</bdi> })}

@@ -3,8 +3,8 @@
 import { api } from '../core/api';
 import { date, fill, t } from '../core/i18n';
 import { usePages } from '../core/load';
-import { logOut } from '../core/login';
 import type { Schemas } from '../core/types';
+import { askToLogOut } from '../shell/accounts';
 import { Button } from '../ui/button';
 import { PagedList } from '../ui/page';
 import { OtherAccess } from './access';
@@ -50,10 +50,10 @@ export function Sessions() {
       </Group>
       <Group>
         <div class="row">
-          <Button id="leave" onClick={() => logOut()}>
+          <Button id="leave" onClick={() => askToLogOut()}>
             {t('Log out')}
           </Button>
-          <Button id="leave-all" class="danger" onClick={() => logOut(true)}>
+          <Button id="leave-all" class="danger" onClick={() => askToLogOut(true)}>
             {t('Log out everywhere')}
           </Button>
         </div>

@@ -1,7 +1,7 @@
 import { t } from '../core/i18n';
 import { section } from '../core/router';
 import { OutboxNotice } from '../offline/outbox-view';
-import { Dialogs } from '../ui/dialog';
+import { Dialogs, PageToast } from '../ui/dialog';
 import { Header } from './navigation';
 import { Sidebar } from './sidebar';
 import { Lost } from './status';
@@ -21,8 +21,11 @@ export const App = () => (
     <Header />
     <CurrentView />
     <Sidebar />
-    <Lost />
-    <OutboxNotice />
+    <div class="notices">
+      <PageToast />
+      <Lost />
+      <OutboxNotice />
+    </div>
     <Dialogs />
   </div>
 );

@@ -2,6 +2,7 @@
 
 import { writePost } from '../compose/open';
 import { t, tc } from '../core/i18n';
+import { shortcutOf } from '../core/input';
 import { preferences } from '../core/preferences';
 import { navigate } from '../core/router';
 import { viewerID } from '../core/session';
@@ -15,7 +16,9 @@ const click = (selector: string, within: ParentNode | null | undefined) => withi
 
 function step(by: number) {
   const all = [...document.querySelectorAll<HTMLElement>(`main :is(${items})`)].filter((n) => !n.parentElement?.closest(items));
-  const at = all.findIndex((n) => n.contains(document.activeElement));
+  // After scrolling away from it, the reader goes on from what is in view.
+  const isNear = ({ top, bottom }: DOMRect) => bottom > 0 && top < innerHeight;
+  const at = all.findIndex((n) => n.contains(document.activeElement) && isNear(n.getBoundingClientRect()));
   const next = at >= 0 ? all[at + by] : all.find((n) => n.getBoundingClientRect().top >= topEdge() - 1);
   if (!next) return;
   next.tabIndex = -1;
@@ -91,7 +94,7 @@ export function showShortcuts() {
 let isGoing = false; // after g, until the next key
 
 export function onKey(event: KeyboardEvent) {
-  const { key, target } = event;
+  const [key, target] = [shortcutOf(event), event.target];
   if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || event.isComposing) return;
   if (target instanceof Element && target.closest('input, textarea, select, dialog, .popup, [contenteditable]')) return;
   if (preferences.shortcuts.value === 'off' && key !== '?') return;

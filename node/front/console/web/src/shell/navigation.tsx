@@ -4,7 +4,6 @@ import type { Signal } from '@preact/signals';
 import { writePost } from '../compose/open';
 import { number, plural, t, tc } from '../core/i18n';
 import { profilePath } from '../core/links';
-import { logOut } from '../core/login';
 import { place, section } from '../core/router';
 import { isStaff, viewer } from '../core/session';
 import { InstallButton } from '../offline/install';
@@ -16,9 +15,10 @@ import { classes } from '../ui/classes';
 import { Icon, type IconName } from '../ui/icon';
 import { Page } from '../ui/page';
 import { Avatar, Handle, Name } from '../ui/user';
+import { AccountMenu } from './accounts';
 import { showShortcuts } from './keys';
 import { NodeStatus, showsCluster } from './status';
-import { isDark, switchTheme } from './theme';
+import { defaultLogo, isDark, switchTheme } from './theme';
 
 interface Link {
   href: string;
@@ -81,7 +81,7 @@ function Account() {
           <Name user={me} /> <Handle user={me} />
         </span>
       </a>
-      <IconButton icon="leave" label={t('Log out')} onClick={() => logOut()} />
+      <AccountMenu />
     </>
   );
 }
@@ -89,7 +89,7 @@ function Account() {
 export const Header = () => (
   <header>
     <a class="brand" href="/" aria-label={t('{community}, home', { community: community.value.name })}>
-      <img src="/console/icon.svg" alt="" width="36" height="36" />
+      <img class="logo" src={(community.value.logo ?? community.value.icon)?.url ?? defaultLogo} alt="" height="36" />
       <span dir="auto">{community.value.name}</span>
     </a>
     <nav id="nav" aria-label={t('Main')}>

@@ -22,6 +22,13 @@ export interface Route {
 
 const lazy = <M>(load: () => Promise<M>, pick: (module: M) => View) => ({ load: () => load().then(pick) });
 
+/** Its messages load with it. tools/catalogs.ts lists its files. */
+const rare: typeof lazy = (load, pick) =>
+  lazy(
+    () => Promise.all([load(), loadDeferredCatalog()]),
+    ([module]) => pick(module),
+  );
+
 const login = () => import('../welcome/login');
 const lists = () => import('../people/lists');
 const related = () => import('../people/related');
@@ -76,7 +83,7 @@ export const routes: Route[] = [
   route(
     'members',
     '/welcome/{step...}',
-    lazy(
+    rare(
       () => import('../welcome/steps'),
       (m) => m.WelcomeSteps,
     ),
@@ -147,7 +154,7 @@ export const routes: Route[] = [
   route(
     'members',
     '/scheduled',
-    lazy(
+    rare(
       () => import('../compose/scheduled'),
       (m) => m.Scheduled,
     ),
@@ -156,7 +163,7 @@ export const routes: Route[] = [
   route(
     'members',
     '/notifications/requests',
-    lazy(
+    rare(
       () => import('../notifications/requests'),
       (m) => m.Requests,
     ),
@@ -188,7 +195,7 @@ export const routes: Route[] = [
   route(
     'members',
     '/channel/{name}',
-    lazy(
+    rare(
       () => import('../messages/channel'),
       (m) => m.Channel,
     ),
@@ -197,9 +204,9 @@ export const routes: Route[] = [
   route(
     'members',
     '/settings/{path...}',
-    lazy(
-      () => Promise.all([import('../settings/settings'), loadDeferredCatalog()]),
-      ([m]) => m.Settings,
+    rare(
+      () => import('../settings/settings'),
+      (m) => m.Settings,
     ),
     'settings',
   ),
@@ -207,7 +214,7 @@ export const routes: Route[] = [
   route(
     'members',
     '/jobs/{path...}',
-    lazy(
+    rare(
       () => import('../jobs/jobs'),
       (m) => m.Jobs,
     ),
@@ -215,9 +222,9 @@ export const routes: Route[] = [
   route(
     'members',
     '/moderation/{path...}',
-    lazy(
-      () => Promise.all([import('../moderation/moderation'), loadDeferredCatalog()]),
-      ([m]) => m.Moderation,
+    rare(
+      () => import('../moderation/moderation'),
+      (m) => m.Moderation,
     ),
     'moderation',
   ),

@@ -1,5 +1,6 @@
 import { effect } from '@preact/signals';
 import { preferences } from '../core/preferences';
+import { community } from '../store/community';
 
 export const isDark = () => (preferences.theme.value || (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light')) === 'dark';
 
@@ -15,5 +16,20 @@ export function applyTheme() {
     if (theme) document.documentElement.dataset.theme = theme;
     else delete document.documentElement.dataset.theme;
     for (const { meta, media } of colours) meta.media = theme ? (media.includes(theme) ? 'all' : 'not all') : media;
+  });
+}
+
+export const defaultLogo = '/console/icon.svg';
+
+/** Follows the community's icon and accent. The page names them too, but may be a stored one. */
+export function applyAppearance() {
+  effect(() => {
+    const { icon, logo, accent, settings } = community.value;
+    if (!('members_only' in settings)) return; // it has not been read yet
+    document.querySelector('link[rel=icon]')?.setAttribute('href', (icon ?? logo)?.url ?? defaultLogo);
+    const [old, href] = [document.getElementById('accent'), accent && `/pages/accent/${accent.slice(1)}.css`];
+    if (old?.getAttribute('href') === href) return;
+    old?.remove();
+    if (href) document.head.append(Object.assign(document.createElement('link'), { id: 'accent', rel: 'stylesheet', href }));
   });
 }

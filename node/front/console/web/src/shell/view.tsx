@@ -8,6 +8,7 @@ import { place, restoreScroll } from '../core/router';
 import { viewerID } from '../core/session';
 import { isShutOut } from '../store/community';
 import { Empty, Loading, Page, Pending } from '../ui/page';
+import { restoreFocus } from './focus';
 import { isOutdated } from './outdated';
 import { loginView, match, type Route, type View } from './routes';
 
@@ -65,7 +66,9 @@ export function CurrentView() {
   useLayoutEffect(() => {
     if (!view) return;
     restoreScroll();
-    if (key !== firstKey.current && !main.current?.contains(document.activeElement)) main.current?.focus({ preventScroll: true });
+    if (key === firstKey.current || !main.current) return;
+    firstKey.current = '';
+    restoreFocus(main.current);
   }, [key, view]);
 
   const instance = `${viewerID.value} ${route?.group ? `${route.group} ${values.user}` : path}`;

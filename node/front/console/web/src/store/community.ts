@@ -3,6 +3,7 @@
 import { computed } from '@preact/signals';
 import { api } from '../core/api';
 import { ignore } from '../core/http';
+import { t } from '../core/i18n';
 import { isAdmin, viewerID } from '../core/session';
 import { storedJSON } from '../core/stored';
 import type { Schemas } from '../core/types';
@@ -22,6 +23,8 @@ export const managesAccounts = computed(() => isAdmin.value || !community.value.
 
 /** True for a visitor of a members-only community. */
 export const isShutOut = computed(() => Boolean(community.value.settings.members_only) && !viewerID.value);
+
+export const noEmail = () => t('This community cannot send email yet.');
 
 /** Reads the community again. If that fails, what is stored stays in use. */
 export async function loadCommunity() {

@@ -3,25 +3,31 @@
 import { computed } from '@preact/signals';
 import { api } from '../core/api';
 import { ignore } from '../core/http';
-import { onViewerChange, token, viewerID } from '../core/session';
+import { isKept, logins, viewerID } from '../core/session';
 import { storedJSON } from '../core/stored';
 import type { Schemas } from '../core/types';
 
 type Defaults = Schemas['PostingDefaults'];
 
-const stored = storedJSON<Defaults>('posting');
+/** By account, so that one never writes with another's, not even offline. */
+const stored = storedJSON<Record<string, Defaults>>('posting-defaults');
 
-export const postingDefaults = computed<Defaults>(() => stored.value ?? { visibility: 'public', language: '', sensitive: false });
+export const postingDefaults = computed<Defaults>(
+  () => stored.value?.[viewerID.value ?? ''] ?? { visibility: 'public', language: '', sensitive: false },
+);
 
-export function setPostingDefaults(now: Defaults | undefined) {
-  if (JSON.stringify(now) !== JSON.stringify(stored.peek())) stored.value = now;
+function keep(all: Record<string, Defaults> = {}) {
+  const kept = Object.fromEntries(Object.entries(all).filter(([id]) => isKept(id)));
+  if (JSON.stringify(kept) !== JSON.stringify(stored.peek() ?? {})) stored.value = kept;
 }
+
+export const setPostingDefaults = (now: Defaults) => keep({ ...stored.peek(), [viewerID.peek() ?? '']: now });
 
 /** Reads them again, since an app may have changed them. If that fails, the stored ones stay in use. */
 export async function loadPostingDefaults() {
-  const asker = token.peek();
+  const asker = viewerID.peek();
   const now = asker && (await api.get('/v1/users/{user}/posting-defaults', { user: 'me' }).catch(ignore));
-  if (now && asker === token.peek()) setPostingDefaults(now);
+  if (now && asker === viewerID.peek()) setPostingDefaults(now);
 }
 
-onViewerChange(() => viewerID.value || setPostingDefaults(undefined));
+logins.subscribe(() => keep(stored.peek()));

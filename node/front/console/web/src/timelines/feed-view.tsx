@@ -12,7 +12,10 @@ import type { Post } from '../core/types';
 import { PostCard } from '../posts/card';
 import { Icon } from '../ui/icon';
 import { Empty, Failure, Loading, LoadMore, topEdge } from '../ui/page';
+import { withContext } from './context';
 import { type Block, Feed, type Position, type Source } from './feed';
+import { ThreadView } from './thread-view';
+import { threadsOf } from './threads';
 
 const nearMargin = '1500px';
 const patience = 4000; // milliseconds, after which a stored copy stands in for a server that does not answer
@@ -25,12 +28,15 @@ onViewerChange(() => feeds.clear());
 /** Returns the first entry in view. */
 function firstInView(list: Element | null): Position | undefined {
   const edge = topEdge();
-  for (const card of list?.querySelectorAll<HTMLElement>('.block > [data-id]') ?? []) {
+  for (const card of list?.querySelectorAll<HTMLElement>('.block > *') ?? []) {
     const { top, bottom } = card.getBoundingClientRect();
-    if (bottom > edge + 1) return { id: card.dataset.id ?? '', offset: top - edge };
+    if (bottom > edge + 1) return { id: card.dataset.at ?? card.dataset.id ?? '', offset: top - edge };
   }
   return undefined;
 }
+
+const isInUse = (block: Element) =>
+  block.contains(document.activeElement) || [...block.querySelectorAll<HTMLMediaElement>('audio, video')].some((m) => !m.paused && !m.loop);
 
 function BlockView({ feed, block, lastRead }: { feed: Feed; block: Block; lastRead?: string }) {
   const ref = useRef<HTMLDivElement>(null);
@@ -41,7 +47,7 @@ function BlockView({ feed, block, lastRead }: { feed: Feed; block: Block; lastRe
       (changes) => {
         for (const { isIntersecting, boundingClientRect } of changes) {
           block.height = boundingClientRect.height;
-          feed.setNear(block, isIntersecting || element.contains(document.activeElement));
+          feed.setNear(block, isIntersecting || isInUse(element));
         }
       },
       { rootMargin: nearMargin },
@@ -52,9 +58,17 @@ function BlockView({ feed, block, lastRead }: { feed: Feed; block: Block; lastRe
   const entries = block.isNear.value ? block.entries.value : undefined;
   return (
     <div ref={ref} class="block" style={entries ? undefined : { height: `${block.height}px` }}>
-      {entries?.map((e) => (
-        <PostCard key={e.id} entry={e} class={e.id === lastRead ? 'last-read' : undefined} />
-      ))}
+      {threadsOf(withContext(entries ?? [])).map((posts) => {
+        const own = entries?.filter((e) => posts.includes(e)) ?? [];
+        const [newest] = own;
+        if (!newest || block.repeated.value.includes(newest.id)) return null;
+        const name = newest.id === lastRead ? 'last-read' : undefined;
+        return posts.length > 1 ? (
+          <ThreadView key={newest.id} posts={posts} own={own} class={name} />
+        ) : (
+          <PostCard key={newest.id} entry={newest} class={name} />
+        );
+      })}
     </div>
   );
 }
@@ -87,7 +101,8 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
   const mountedAt = useRef(key);
 
   useLayoutEffect(() => {
-    const name = `position ${viewerID.peek()} ${source.key}`;
+    const reader = viewerID.peek();
+    const name = `position ${reader} ${source.key}`;
     const left = isResumed ? restore<Position>(sessionStorage, name) : undefined;
     let timer: ReturnType<typeof setTimeout>;
 
@@ -99,7 +114,8 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
           feed.blocks
             .peek()
             ?.flatMap((b) => b.ids)
-            .find((each) => each <= id),
+            .sort()
+            .findLast((each) => each <= id),
         );
       return id;
     }
@@ -112,7 +128,7 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
     }
     function note() {
       const at = firstInView(list.current);
-      if (!at || feed.target) return;
+      if (!at || feed.target || reader !== viewerID.peek()) return;
       save(sessionStorage, name, scrollY < topZone ? undefined : JSON.stringify(at));
       marker?.rest(at.id);
     }
@@ -168,6 +184,7 @@ function FeedView(props: FeedProps) {
   useEvent('post', (post) => post.channel === channel && feed.add(post));
   useEvent('posted', (post) => (has ? has(post) && feed.add(post) : feed.refresh()));
   useEvent('post.deleted', (gone) => (gone.channel === channel || !gone.channel.startsWith('concise:')) && feed.remove(gone.id));
+  useEvent('removed', () => queueMicrotask(() => feed.hideRepeats()));
   useEvent('refresh', () => (feed.isCopy.peek() ? feed.open(scrollY < topZone ? undefined : firstInView(list.current)) : feed.refresh()));
 
   useLayoutEffect(() => {
@@ -175,8 +192,9 @@ function FeedView(props: FeedProps) {
     if (!target) return;
     feed.target = undefined;
     if (target === 'top') return scrollTo(0, 0);
+    const id = CSS.escape(target.id);
     const block = list.current?.children[blocks.peek()?.findIndex((b) => b.ids.includes(target.id)) ?? -1];
-    const card = block?.querySelector(`[data-id="${CSS.escape(target.id)}"]`) ?? block; // it may be deleted
+    const card = block?.querySelector(`[data-at="${id}"], [data-id="${id}"]`) ?? block; // it may be deleted
     if (!card) return;
     claimScroll();
     scrollBy(0, card.getBoundingClientRect().top - topEdge() - (target.offset ?? 0));

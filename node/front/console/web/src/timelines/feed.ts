@@ -5,7 +5,10 @@ import { batch, type Signal, signal } from '@preact/signals';
 import { serverNow } from '../core/clock';
 import { Problem } from '../core/http';
 import type { Post } from '../core/types';
-import { type Entry, expectPosts, holdPosts } from '../store/posts';
+import { expectPosts, holdPosts } from '../store/posts';
+import type { FeedEntry } from './context';
+import { linked, readContext, withContext } from './context';
+import { threadsOf } from './threads';
 
 export interface Query {
   cursor?: string;
@@ -19,6 +22,8 @@ export interface Source {
   read(query: Query): Promise<{ items: Post[]; next?: string; prev?: string; partial?: boolean }>;
   /** True for a timeline: it is sorted by ID, and read takes until. */
   isTimeline?: boolean;
+  /** Shows replies with what they answer. */
+  hasThreads?: boolean;
   /** Returns the posts that are stored for reading offline. */
   readCopy?(): Promise<Post[]>;
 }
@@ -29,10 +34,16 @@ export interface Block {
   /** That of the page which brought it. */
   readonly cursor?: string;
   /** Undefined while it is far away. */
-  readonly entries: Signal<Entry[] | undefined>;
+  readonly entries: Signal<FeedEntry[] | undefined>;
   readonly isNear: Signal<boolean>;
   /** In pixels, when it was last drawn. */
   height: number;
+  /** The IDs of the posts in each of its threads, with their context. */
+  threads: string[][];
+  /** The IDs, joined, of the threads that are not drawn, because all their posts are further up. */
+  readonly repeated: Signal<string>;
+  /** It was put above a reader, so it must take nothing away from below. */
+  readonly isInserted: boolean;
 }
 
 /** An entry, and its distance from the top of the window. */
@@ -59,11 +70,17 @@ const justAfter = (id: string) => new Date(timeOf(id) + 1).toISOString();
 
 let blockCount = 0;
 
-/** Blocks with a cursor go below the reader, so they can wait to be drawn until they come near. */
-function cut(entries: Entry[], cursor?: string): Block[] {
-  return Array.from({ length: Math.ceil(entries.length / blockSize) }, (_, i) => {
-    const some = entries.slice(i * blockSize, (i + 1) * blockSize);
-    return { key: ++blockCount, ids: some.map((e) => e.id), cursor, entries: signal(some), isNear: signal(!cursor), height: usualHeight };
+/** Keeps each thread in one block. Blocks with a cursor go below the reader, so they can wait to be drawn until they come near. */
+function cut(entries: FeedEntry[], cursor?: string, isInserted = false): Block[] {
+  const parts: FeedEntry[][] = [];
+  for (const thread of threadsOf([...entries, ...withContext(entries)])) {
+    if ((parts.at(-1)?.length ?? blockSize) >= blockSize) parts.push([]);
+    parts.at(-1)?.push(...thread);
+  }
+  return parts.map((part) => {
+    const some = entries.filter((e) => part.includes(e));
+    const view = { isNear: signal(!cursor), height: usualHeight, threads: [], repeated: signal(''), isInserted };
+    return { key: ++blockCount, ids: some.map((e) => e.id), cursor, entries: signal(some), ...view };
   });
 }
 
@@ -75,7 +92,7 @@ export class Feed {
   readonly older = signal<string>();
   readonly newer = signal<string>();
   /** New posts that the reader has not asked for yet. */
-  readonly waiting = signal<Entry[]>([]);
+  readonly waiting = signal<FeedEntry[]>([]);
   /** True while the blocks are the stored copy. That has no cursors, so the list must be opened again. */
   readonly isCopy = signal(false);
   /** Where the window must be after the next drawing. */
@@ -87,6 +104,8 @@ export class Feed {
   private opened = 0;
   /** True if a page was partial since the list was opened. */
   private hasHoles = false;
+  private readonly arrived: FeedEntry[] = [];
+  private arriving: Promise<unknown> = Promise.resolve();
   private rereading: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly source: Source) {}
@@ -94,14 +113,31 @@ export class Feed {
   private async read(query: Partial<Query>) {
     const [store, opened] = [expectPosts(), this.opened];
     const { items, next, prev, partial } = await this.source.read({ limit, ...query });
-    const entries = await store(items);
+    const stored: FeedEntry[] = await store(items);
+    const entries = this.source.hasThreads ? await readContext(stored.map(linked)) : stored;
     if (partial) this.hasHoles = true;
     return opened === this.opened ? { entries, next, prev, partial } : undefined;
   }
 
   private all = () => this.blocks.peek() ?? [];
 
-  private unseen(entries: Entry[]) {
+  private show(blocks: Block[]) {
+    this.blocks.value = blocks;
+    this.hideRepeats();
+  }
+
+  hideRepeats() {
+    if (!this.source.hasThreads) return;
+    const shown = new Set<string>();
+    for (const block of this.all()) {
+      const entries = block.entries.peek();
+      if (entries) block.threads = threadsOf(withContext(entries)).map((thread) => thread.map((e) => e.id));
+      block.repeated.value = block.threads.filter((ids) => ids.every((id) => shown.has(id))).join();
+      if (!block.isInserted) for (const id of block.threads.flat()) shown.add(id);
+    }
+  }
+
+  private unseen(entries: FeedEntry[]) {
     const known = new Set([...this.all().flatMap((b) => b.ids), ...this.waiting.peek().map((e) => e.id)]);
     return entries.filter((e) => !known.has(e.id));
   }
@@ -124,7 +160,7 @@ export class Feed {
       this.target = position && (isAtTop ? 'top' : { ...position, id: entry.id });
       this.head = page.prev;
       batch(() => {
-        this.blocks.value = cut(page.entries);
+        this.show(cut(page.entries));
         this.older.value = page.next;
         this.newer.value = page === top ? undefined : page.prev;
         this.waiting.value = [];
@@ -144,7 +180,7 @@ export class Feed {
     if (this.blocks.peek() || entries.length === 0) return;
     this.target = entries.some((e) => e.id === at?.id) ? at : undefined;
     batch(() => {
-      this.blocks.value = cut(entries);
+      this.show(cut(entries.map(linked)));
       this.isCopy.value = true;
     });
   }
@@ -154,7 +190,7 @@ export class Feed {
     const page = cursor && (await this.read({ cursor }));
     if (!page || cursor !== this.older.peek()) return;
     batch(() => {
-      this.blocks.value = [...this.all(), ...cut(this.unseen(page.entries), cursor)];
+      this.show([...this.all(), ...cut(this.unseen(page.entries), cursor)]);
       this.older.value = page.next;
     });
   }
@@ -168,7 +204,7 @@ export class Feed {
     if (page) this.head = page.prev ?? this.head;
     this.target = keep();
     batch(() => {
-      this.blocks.value = [...cut(entries), ...this.all()];
+      this.show([...cut(entries, undefined, Boolean(this.target)), ...this.all()]);
       this.newer.value = page && page.entries.length > 0 ? page.prev : undefined;
       this.waiting.value = [];
     });
@@ -181,7 +217,7 @@ export class Feed {
     return this.open();
   }
 
-  private offer(entries: Entry[]) {
+  private offer(entries: FeedEntry[]) {
     if (!this.blocks.peek() || this.newer.peek()) return;
     const waiting = [...this.waiting.peek(), ...this.unseen(entries)];
     if (waiting.length > maxWaiting) this.fallBehind();
@@ -197,7 +233,16 @@ export class Feed {
 
   /** Takes a post that has just been published. */
   async add(post: Post) {
-    this.offer(await holdPosts([post]));
+    const entries = await holdPosts([post]);
+    if (!this.source.hasThreads) return this.offer(entries);
+    // Posts that come during a request for context share the next one.
+    this.arrived.push(...entries.map(linked).filter((e) => !this.arrived.some(({ id }) => id === e.id)));
+    this.arriving = this.arriving.then(async () => {
+      const known = [...this.all().flatMap((b) => b.entries.peek() ?? []), ...this.waiting.peek()];
+      const fresh = this.unseen(this.arrived.splice(0));
+      if (!this.newer.peek()) this.offer(await readContext(fresh, known));
+    });
+    await this.arriving;
   }
 
   private keepOnly(block: Block, isKept: (id: string) => boolean) {
@@ -210,6 +255,7 @@ export class Feed {
   remove(id: string) {
     for (const block of this.all()) this.keepOnly(block, (each) => each !== id);
     this.waiting.value = this.waiting.peek().filter((e) => e.id !== id);
+    this.hideRepeats();
   }
 
   /** Reads the page that starts with a block, or the top. It updates the blocks that this covers, and returns them. */
@@ -228,16 +274,21 @@ export class Feed {
     for (const block of this.all()) this.keepOnly(block, (id) => found.has(id) || !isCovered(id));
     for (const block of covered) {
       const had = block.entries.peek();
-      const now = block.ids.flatMap((id) => found.get(id) ?? had?.find((e) => e.id === id) ?? []);
-      const filters = (entries?: Entry[]) => JSON.stringify(entries?.map((e) => e.filtered));
+      const now = block.ids.flatMap((id) => {
+        const [fresh, old] = [found.get(id), had?.find((e) => e.id === id)];
+        return fresh ? { context: old?.context, ...fresh } : (old ?? []);
+      });
+      const filters = (entries?: FeedEntry[]) =>
+        JSON.stringify(entries?.map((e) => [e.filtered, e.context?.map((c) => [c.id, c.filtered])]));
       if (filters(now) !== filters(had)) block.entries.value = now;
     }
     if (isTimeline && this.hasHoles) this.fill(page.entries, page.next);
+    this.hideRepeats();
     return { ...page, covered };
   }
 
   /** Puts the entries that partial pages have left out in their places. Those above or below the blocks come by paging. */
-  private fill(entries: Entry[], next: string | undefined) {
+  private fill(entries: FeedEntry[], next: string | undefined) {
     for (const entry of this.unseen(entries)) {
       const block = this.all().findLast((b) => b.ids.some((id) => id > entry.id));
       const isLast = this.all().every((b) => b.ids.every((id) => id > entry.id));

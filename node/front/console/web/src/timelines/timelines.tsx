@@ -33,6 +33,7 @@ export function TimelineTabs() {
 
 const home = withCopy({
   key: 'home',
+  hasThreads: true,
   isTimeline: true,
   read: (query: Query) => api.get('/v1/timelines/home', { ...query, concise: true }),
 });

@@ -76,13 +76,14 @@ function Dialog({ dialog: { title, content, close, class: name }, isTop }: { dia
   );
 }
 
-/** The dialogs and the toast. That is a part of the topmost dialog, since screen readers ignore the page behind one. */
+/** With dialogs, the toast is a part of the topmost, since screen readers ignore the page behind one. */
+export const PageToast = () => (opened.value.length === 0 ? <Toast /> : null);
+
 export const Dialogs = () => (
   <>
     {opened.value.map((dialog, i, all) => (
       <Dialog key={dialog.key} dialog={dialog} isTop={i === all.length - 1} />
     ))}
-    {opened.value.length === 0 && <Toast />}
   </>
 );
 

@@ -5,6 +5,7 @@ import { useContext, useId, useLayoutEffect, useRef, useState } from 'preact/hoo
 import { draft } from '../core/drafts';
 import { messageOf, Problem } from '../core/http';
 import { t } from '../core/i18n';
+import { toASCII } from '../core/input';
 import { Button, useBusy } from './button';
 import { say } from './toast';
 
@@ -73,6 +74,7 @@ export function Form({ label, draft: name, onSubmit, children, ...attributes }: 
     const sent = saved?.get();
     setWrong(undefined);
     keep({}); // now, because onSubmit may leave the view
+    for (const code of form.querySelectorAll<Control>('[autocomplete=one-time-code]')) code.value = toASCII(code.value);
     try {
       const values = [...new FormData(form)].filter((pair): pair is [string, string] => typeof pair[1] === 'string' && pair[1] !== '');
       await onSubmit(Object.fromEntries(values), form);
@@ -81,7 +83,7 @@ export function Form({ label, draft: name, onSubmit, children, ...attributes }: 
       const control = error instanceof Problem && error.field && form.elements.namedItem(error.field);
       if (!(control instanceof HTMLElement && control.parentElement?.matches('.field'))) return setWrong({ text: messageOf(error) });
       control.closest('details')?.setAttribute('open', '');
-      setWrong({ text: (error as Problem).text, field: (error as Problem).field });
+      setWrong({ text: (error as Problem).message, field: (error as Problem).field });
       control.focus();
     }
   }

@@ -3,18 +3,21 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { api } from '../core/api';
 import { t } from '../core/i18n';
+import { toASCII } from '../core/input';
 import { begin, signUp } from '../core/login';
 import type { Schemas } from '../core/types';
-import { community, loadCommunity } from '../store/community';
+import { community, loadCommunity, noEmail } from '../store/community';
 import { Form, Input, Submit, TextArea, type Values } from '../ui/form';
-import { say } from '../ui/toast';
 import { documentLinks } from './community';
 import { ofSignUp, reworded } from './refusals';
 
 export const nameField = { name: 'username', autocomplete: 'username', autocapitalize: 'none', spellcheck: false, required: true } as const;
 export const passwordField = { name: 'password', type: 'password', maxLength: 256, required: true } as const;
 
-export const credentials = ({ username = '', password = '' }: Values) => ({ username: username.trim().replace(/^@/, ''), password });
+export const credentials = ({ username = '', password = '' }: Values) => ({
+  username: toASCII(username).trim().replace(/^@/, ''),
+  password,
+});
 
 interface Applicant {
   email?: string;
@@ -29,7 +32,11 @@ function Awaiting({ email = '', isExternal, needsApproval }: Applicant) {
   return (
     <section ref={ref} class="card" role="status" tabIndex={-1}>
       <h2>{t('Thanks for signing up')}</h2>
-      {needsApproval ? (
+      {email && community.value.lacks_email ? (
+        <p>
+          {needsApproval && t('You can log in once a moderator has approved your account.')} {noEmail()}
+        </p>
+      ) : needsApproval ? (
         <>
           {' '}
           <p>{t('You can log in once a moderator has approved your account.')}</p>
@@ -81,7 +88,6 @@ export function SignUpForm({ invite, onJoin, person }: Props) {
     const user = await joining.catch(reworded(ofSignUp(who.username)));
     if (user.standing) return setApplicant({ email, isExternal: Boolean(person), needsApproval: needsApproval || !user.unconfirmed });
     onJoin();
-    if (email) say(t('Open the link in the email to {email} to confirm your address.', { email }));
   }
 
   if (applicant) return <Awaiting {...applicant} />;
@@ -118,11 +124,13 @@ export function SignUpForm({ invite, onJoin, person }: Props) {
             maxLength={254}
             required={settings.require_email}
             help={
-              settings.require_email
-                ? t('Private. You must confirm it before you can log in.')
-                : needsApproval
-                  ? t('Optional and private. You need it to be told of your approval, and to reset your password.')
-                  : t('Optional and private. You need it to reset your password.')
+              community.value.lacks_email
+                ? noEmail()
+                : settings.require_email
+                  ? t('Private. You must confirm it before you can log in.')
+                  : needsApproval
+                    ? t('Optional and private. You need it to be told of your approval, and to reset your password.')
+                    : t('Optional and private. You need it to reset your password.')
             }
           />
           <Input

@@ -42,7 +42,7 @@ export function LoginForm({ title = t('Log in'), send, ticket }: Props) {
       await (send ?? logIn)({ ...who, code });
     } catch (error) {
       setSuspended(suspensionOf(error) && who);
-      if (!code && error instanceof Problem && error.field === 'code') setHalfway({ who, hasPasskeys: error.text.includes('passkey') });
+      if (!code && error instanceof Problem && error.field === 'code') setHalfway({ who, hasPasskeys: error.detail.includes('passkey') });
       else reworded((problem) => (problem.status === 401 && ofSignOn(problem)) || ofLogin(problem))(error);
     }
   }

@@ -1,8 +1,10 @@
 // The community's front door.
 
 import { t } from '../core/i18n';
+import { inactive } from '../core/login';
 import { navigate, place } from '../core/router';
 import { viewerID } from '../core/session';
+import { OtherAccounts } from '../shell/accounts';
 import { Redirect } from '../shell/redirects';
 import { isShutOut } from '../store/community';
 import { classes } from '../ui/classes';
@@ -37,6 +39,14 @@ function Door({ invite = '', wanted, isReturning }: { invite?: string; wanted?: 
           <LanguageChooser />
         </div>
       </Hero>
+      {inactive.value.length > 0 && (
+        <section class="card">
+          <h2>{t('Continue as')}</h2>
+          <div class="row">
+            <OtherAccounts />
+          </div>
+        </section>
+      )}
       <div class={classes('door-forms', isReturning && 'returning')}>{isReturning ? parts.toReversed() : parts}</div>
     </div>
   );

@@ -4,6 +4,7 @@ import { api } from '../core/api';
 import { t } from '../core/i18n';
 import { navigate, place } from '../core/router';
 import { viewerID } from '../core/session';
+import { community, noEmail } from '../store/community';
 import { Form, Input, Submit, type Values } from '../ui/form';
 import { Page } from '../ui/page';
 import { say } from '../ui/toast';
@@ -16,7 +17,7 @@ async function requestCode({ who = '' }: Values) {
   await api
     .post('/v1/password-resets', { body: name.indexOf('@') > 0 ? { email: name } : { username: name } }, anonymous)
     .catch(reworded());
-  say(t('If the account has a confirmed email address, a reset code has been sent to it'));
+  say(community.peek().lacks_email ? noEmail() : t('If the account has a confirmed email address, a reset code has been sent to it'));
 }
 
 async function setPassword({ code = '', new_password = '' }: Values) {
@@ -36,7 +37,11 @@ export function Reset() {
             label={t('Username or email address')}
             autocapitalize="none"
             required
-            help={t('If your account has no email address, ask a moderator for a reset link.')}
+            help={
+              community.value.lacks_email
+                ? `${noEmail()} ${t('Ask a moderator for a reset link.')}`
+                : t('If your account has no email address, ask a moderator for a reset link.')
+            }
           />
           <Submit>{t('Send reset code')}</Submit>
         </Form>

@@ -2,11 +2,12 @@
 
 import { Problem } from '../core/http';
 import { dateTime, t } from '../core/i18n';
+import { community, noEmail } from '../store/community';
 
 /** Returns the reason of a suspension, if that is why a login was refused. Only the message tells it from a pending approval. */
 export function suspensionOf(error: unknown) {
-  const isSuspended = error instanceof Problem && error.status === 403 && error.text.includes('/v1/appeals');
-  return isSuspended ? { reason: /“(.*)”/s.exec(error.text)?.[1] ?? '' } : undefined;
+  const isSuspended = error instanceof Problem && error.status === 403 && error.detail.includes('/v1/appeals');
+  return isSuspended ? { reason: /“(.*)”/s.exec(error.detail)?.[1] ?? '' } : undefined;
 }
 
 /** Returns the wording for a problem, if it has one. */
@@ -34,7 +35,7 @@ function ofSuspension(text: string, reason: string) {
 }
 
 export function ofLogin(problem: Problem) {
-  const { status, field, text } = problem;
+  const { status, field, detail: text } = problem;
   if (text.includes('needs a new password'))
     return t('This server has moved. Set a new password with the link that was sent to your email address.');
   if (status === 401 && !field) return t('The username or the password is wrong.');
@@ -42,17 +43,18 @@ export function ofLogin(problem: Problem) {
   const suspension = suspensionOf(problem);
   if (suspension) return ofSuspension(text, suspension.reason);
   const unconfirmed = /link in the email to (\S+)/.exec(text)?.[1];
+  if (unconfirmed && community.peek().lacks_email) return noEmail();
   if (unconfirmed) return t('Open the link in the email to {email} to confirm your address.', { email: unconfirmed });
   if (status !== 403 || !text.includes('approval')) return undefined;
   const email = /will go to (\S+)/.exec(text)?.[1];
-  return email
+  return email && !community.peek().lacks_email
     ? t('This account is waiting for a moderator’s approval. An email will go to {email} when it is approved.', { email })
     : t('This account is waiting for a moderator’s approval. Try logging in again later.');
 }
 
 export const ofSignUp =
   (name: string): Wording =>
-  ({ status, field, text }) => {
+  ({ status, field, detail: text }) => {
     if (field === 'username' && status === 409) return t('The username {name} is taken. Choose another.', { name });
     if (field === 'username' && text.includes('reserved')) return t('The username {name} is reserved. Choose another.', { name });
     if (field === 'email' && text.startsWith('must be')) return t('Enter a single email address.');

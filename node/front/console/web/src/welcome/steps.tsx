@@ -9,6 +9,7 @@ import { viewer, viewerID } from '../core/session';
 import { Suggestions } from '../people/suggestions';
 import { ImportForm } from '../settings/import';
 import { remember } from '../settings/own';
+import { useSecurity } from '../settings/proof';
 import { community } from '../store/community';
 import { classes } from '../ui/classes';
 import { Form, Input, Submit, TextArea, type Values } from '../ui/form';
@@ -107,6 +108,7 @@ export function WelcomeSteps({ step: asked }: { step: string }) {
   const step = steps.find((each) => each === asked) ?? 'profile';
   const at = steps.indexOf(step);
   const Current = { profile: ProfileStep, people: PeopleStep, import: ImportStep }[step];
+  const email = useSecurity().data?.unconfirmed_email;
   useTitle(t('Welcome'));
   useEffect(() => noteWelcomed(viewerID.peek()), []);
   return (
@@ -118,6 +120,11 @@ export function WelcomeSteps({ step: asked }: { step: string }) {
           {t('Skip for now')}
         </a>
       </div>
+      {email && !community.value.lacks_email && (
+        <p class="list-note" role="status">
+          {t('Open the link in the email to {email} to confirm your address.', { email })}
+        </p>
+      )}
       <nav class="welcome-steps" aria-label={t('Steps')}>
         {steps.map((each, i) => (
           <a key={each} href={pathOf(each)} class={classes(i <= at && 'reached')} aria-current={i === at ? 'step' : undefined}>

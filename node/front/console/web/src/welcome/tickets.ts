@@ -36,7 +36,7 @@ export interface Flow {
   next: string;
 }
 
-export function ofSignOn({ status, text }: Problem) {
+export function ofSignOn({ status, detail: text }: Problem) {
   if (status === 503) return t('Single sign-on is not working right now. Try again later.');
   return text.includes('login has expired') ? t('This login has expired. Start again.') : undefined;
 }

@@ -62,7 +62,7 @@ export async function showMessage(message: Message) {
   const title = details && member.titles[await kindOf(details, member.id, message.access_token)]?.replace('{name}', name);
   await worker.registration.showNotification(title ?? member.otherTitle, {
     body: message.body,
-    icon: message.icon.startsWith(`${location.origin}/`) ? message.icon : appIcon, // another site would learn the member's IP address
+    icon: message.icon.startsWith(`${location.origin}/`) ? message.icon : (member.icon ?? appIcon), // another site would learn the member's IP address
     lang: member.language,
     tag: String(message.notification_id), // a message may come twice
     data: details ? pathOf(details) : inbox,
