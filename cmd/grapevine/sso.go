@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"slices"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
@@ -35,8 +36,8 @@ func (v *showSSOVerb) Run(c *console) error {
 }
 
 func (c *console) showProvider(p social.Provider, err error) error {
-	if client.StatusOf(err) == http.StatusNotFound {
-		return &hinted{errors.New("this community has no single sign-on"), "see `grapevine community sso set --help`"}
+	if slices.Contains([]int{http.StatusNotFound, http.StatusConflict, http.StatusUnprocessableEntity}, client.StatusOf(err)) {
+		return &hinted{err, "see `grapevine community sso set --help`"}
 	} else if err != nil {
 		return c.withAdvice(err)
 	}

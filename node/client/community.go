@@ -31,11 +31,13 @@ func (c *Client) RemoveCommunityPicture(ctx context.Context) error {
 	return c.call(ctx, "DELETE", communityPath+"/picture", nil, nil)
 }
 
-// The types of the community's images and of its overview.
 type (
+	// CommunityImage names one of a community's images.
 	CommunityImage = social.CommunityImage
-	AdminOverview  = apitypes.AdminOverview
-	ActivityWeek   = apitypes.ActivityWeek
+	// AdminOverview is what admins see of the cluster.
+	AdminOverview = apitypes.AdminOverview
+	// ActivityWeek counts what members have done in a week.
+	ActivityWeek = apitypes.ActivityWeek
 )
 
 // The images of a community.

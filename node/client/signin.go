@@ -8,21 +8,33 @@ import (
 	"grapevine/services/social"
 )
 
-// The types of passkeys and single sign-on.
 type (
-	Ticket           = social.Ticket
-	Passkey          = social.Passkey
-	NewPasskey       = social.NewPasskey
-	WebAuthnOptions  = social.WebAuthnOptions
+	// Ticket stands in for a password or a two-factor code.
+	Ticket = social.Ticket
+	// Passkey is a passkey or a security key.
+	Passkey = social.Passkey
+	// NewPasskey is the input for adding one.
+	NewPasskey = social.NewPasskey
+	// WebAuthnOptions is what a browser needs to create or use one.
+	WebAuthnOptions = social.WebAuthnOptions
+	// WebAuthnResponse is the browser's answer.
 	WebAuthnResponse = social.WebAuthnResponse
-	FirstFactor      = social.FirstFactor
-	SingleSignOn     = social.SingleSignOn
-	Provider         = social.Provider
-	SignOn           = social.SignOn
-	SignOnCallback   = social.SignOnCallback
-	SignOnResult     = social.SignOnResult
-	ExternalSignUp   = social.ExternalSignUp
-	NewIdentityLink  = social.NewIdentityLink
+	// FirstFactor names the account for which a passkey is the second factor.
+	FirstFactor = social.FirstFactor
+	// SingleSignOn is what everybody may know of a Provider.
+	SingleSignOn = social.SingleSignOn
+	// Provider is an OpenID provider.
+	Provider = social.Provider
+	// SignOn is a single sign-on that has begun.
+	SignOn = social.SignOn
+	// SignOnCallback ends it.
+	SignOnCallback = social.SignOnCallback
+	// SignOnResult has a ticket, or an identity without an account.
+	SignOnResult = social.SignOnResult
+	// ExternalSignUp is the input for signing up with that identity.
+	ExternalSignUp = social.ExternalSignUp
+	// NewIdentityLink is the input for linking it to an account.
+	NewIdentityLink = social.NewIdentityLink
 )
 
 // Further kinds of access.

@@ -341,10 +341,11 @@ const (
 	AccessScheduledPost = social.AccessScheduledPost
 )
 
-// What profiles and admins publish.
 type (
+	// VerifiedLink is a page that links back to a profile.
 	VerifiedLink = social.VerifiedLink
-	Audience     = social.Audience
+	// Audience says who may see a published list.
+	Audience = social.Audience
 )
 
 // The audiences.

@@ -191,6 +191,7 @@ func TestMediaOfAMembersOnlyCommunityNeedsASignatureOrAToken(t *testing.T) {
 	withConfigured(t, func(_ *config.Config, deps *node.Deps) { deps.Webhooks = hooks }, func(w *simcluster.Simulation) {
 		ctx, ada, bob := w.T.Context(), w.As("ada", 0), w.As("bob", 0)
 		cover := testenv.Must(w.As(simcluster.Operator, 0).SetCommunityPicture(ctx, largePicture())).Picture
+		logo := testenv.Must(w.Operator().SetCommunityImage(ctx, client.CommunityLogo, largePicture())).Logo
 		old, other := postPicture(w, "ada", "before"), postPicture(w, "ada", "another")
 		w.Succeeds(bob.CreateWebhook(ctx, client.NewWebhook{URL: "https://hooks.example/bob", Events: []string{"mention"}}))
 		w.Settle()
@@ -208,7 +209,7 @@ func TestMediaOfAMembersOnlyCommunityNeedsASignatureOrAToken(t *testing.T) {
 			for _, url := range []string{bare.URL, bare.PreviewURL, signed.URL + "x", other.Media[0].URL + "?" + signature, "/v1/media/" + bare.ID + "?" + signature} {
 				answers(w, 401, i, "", url)
 			}
-			for url, token := range map[string]string{signed.URL: "", signed.PreviewURL: "", bare.URL: w.Tokens["bob"], cover.URL: "", cover.PreviewURL: ""} {
+			for url, token := range map[string]string{signed.URL: "", signed.PreviewURL: "", bare.URL: w.Tokens["bob"], cover.URL: "", cover.PreviewURL: "", logo.URL: ""} {
 				w.Equal("private, max-age=3600", answers(w, 200, i, token, url).Header().Get("Cache-Control"))
 			}
 			w.Equal(signed.URL, testenv.Must(w.As("ada", i).GetPost(ctx, old.ID)).Media[0].URL)

@@ -3,6 +3,8 @@ package httpapi
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2/queryparam"
@@ -103,7 +105,7 @@ func (x *exchange) mustProveIdentity(need access) bool {
 
 func (x *exchange) isCommunityPicture(file string) bool {
 	c, err := x.api.Moderation.Community(x.r.Context())
-	return err == nil && c.Picture != nil && c.Picture.ID == file
+	return err == nil && slices.ContainsFunc(slices.Collect(maps.Values(c.Images())), func(m *social.Media) bool { return m != nil && m.ID == file })
 }
 
 // seesMembers reports whether the reply of an open route may name members.

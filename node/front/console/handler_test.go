@@ -82,7 +82,7 @@ func TestFirstLoadIsAtMost100kBInEveryLanguage(t *testing.T) {
 	for name := range files {
 		if strings.Contains(name, "/stream-worker-") {
 			size += load(t, seen, name)
-		} else if strings.Contains(name, "/locale-") {
+		} else if strings.Contains(name, "/locale-") && !strings.Contains(name, "-deferred-") { // those come with their views
 			catalogue = max(catalogue, load(t, seen, name))
 		}
 	}

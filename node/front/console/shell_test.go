@@ -183,7 +183,7 @@ func toasts(t *testing.T, s *browsertest.Fixture) {
 	})`)
 	p.Screenshot("toast", 360, 400)
 	p.Click("dialog [aria-label=Close]")
-	p.Shows(".app > #say", "notes.txt")
+	p.Shows(".notices > #say", "notes.txt")
 }
 
 func fragments(t *testing.T, s *browsertest.Fixture) {

@@ -42,6 +42,7 @@ var absent = []absence{
 	{"polls", "polls r where not exists (select from statuses where id = r.status_id and poll_id = r.id)", "left out: polls whose post is missing"},
 	{"users", "users r where exists (select from users where account_id = r.account_id and id < r.id)", "left out: users who share their account with an older one"},
 	{"statuses", "statuses r where deleted_at is not null", "left out: posts and reposts that are marked as deleted"},
+	{"site_uploads", "site_uploads r where var <> 'thumbnail'", "left out: the server's icons and mascot; upload them under Moderation > Appearance"},
 	{"quotes", "quotes r where state <> 1", "left out: quotes that are not approved"},
 	{
 		"media_attachments", `media_attachments r where not exists (select from statuses where id = r.status_id and coalesce(r.id = any (ordered_media_attachment_ids), true))

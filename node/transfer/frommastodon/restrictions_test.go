@@ -63,9 +63,8 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 		var appeal social.Report
 		f.Do(0, nil, "POST", "/v1/appeals", map[string]string{"username": "spam", "password": password, "text": "Sorry."}, &appeal)
 		f.Succeeds(f.Operator().Moderate(f.T.Context(), social.NewAction{Action: social.ActRestore, Report: appeal.ID}))
-		f.Equal("201", f.logIn("spam", password, ""))
-		f.Settle()
-		f.answers([]exchange{{"spam", `POST /api/v1/statuses {"status": "#Coffee"}`, "", "422"}})
+		member, status := f.LogIn(0, "spam", password)
+		f.Equal("201 422", status, f.Do(0, member, "POST", "/v1/posts", map[string]string{"text": "#Coffee"}, nil)) // a banned hashtag
 	})
 }
 

@@ -27,4 +27,9 @@ insert into favourites (created_at, account_id, status_id)
   select time_of(n), case when n % 2 = 0 then member(n / 3) else stranger(n / 3) end, number(n * 5 - 2) from generate_series(1, posts() / 5) n;
 insert into notifications (created_at, type, activity_type, activity_id, account_id, from_account_id)
   select f.created_at, 'favourite', 'Favourite', f.id, s.account_id, f.account_id from favourites f join statuses s on s.id = f.status_id where s.local order by f.id;
+
+-- For each of those posts, the setting grapevine.unread adds so many of other servers that concern no member.
+insert into statuses (id, created_at, account_id, local, uri, text)
+  select number(n) + k * 65536, time_of(n), a.id, false, a.uri || '/statuses/' || n || '-' || k, '<p>' || repeat('a few ordinary words ', 1 + n % 9) || '</p>'
+  from generate_series(1, posts()) n cross join generate_series(1, current_setting('grapevine.unread', true)::int) k join accounts a on a.id = stranger(n + k) order by 1;
 analyze;
