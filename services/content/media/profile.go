@@ -40,7 +40,7 @@ func (s *Service) SetPicture(ctx context.Context, who social.Identity, user soci
 	return s.setURL(ctx, user, place, m.URL, schema.UseMedia(schema.ProfilePicture(user.ID, m.ID)))
 }
 
-// UploadCommunityImage stores an image that has the width of a header and belongs to no account.
+// UploadCommunityImage stores an image that belongs to no account.
 // Like any upload, it is deleted after a day unless something uses it.
 func (s *Service) UploadCommunityImage(ctx context.Context, which social.CommunityImage, r io.Reader) (social.Media, error) {
 	switch which {

@@ -30,7 +30,7 @@ type spanRecord struct {
 	User, Username, Tag, URL string
 }
 
-// MarkupField returns the field of a remote post's row with what its text does not tell. For most posts it is empty.
+// MarkupField returns the field of a remote or imported post's row with what its text does not tell. For most posts it is empty.
 func MarkupField(p social.Post) store.FieldValue {
 	rec, users := markupRecord{HTML: p.HTML, QuoteLine: p.QuoteLine}, map[string]string{}
 	for _, e := range p.Entities {

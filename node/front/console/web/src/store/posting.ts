@@ -4,7 +4,7 @@ import { computed } from '@preact/signals';
 import { api } from '../core/api';
 import { ignore } from '../core/http';
 import { isKept, logins, viewerID } from '../core/session';
-import { storedJSON } from '../core/stored';
+import { restore, storedJSON } from '../core/stored';
 import type { Schemas } from '../core/types';
 
 type Defaults = Schemas['PostingDefaults'];
@@ -29,5 +29,10 @@ export async function loadPostingDefaults() {
   const now = asker && (await api.get('/v1/users/{user}/posting-defaults', { user: 'me' }).catch(ignore));
   if (now && asker === viewerID.peek()) setPostingDefaults(now);
 }
+
+// Earlier releases keep those of one account.
+const earlier = restore<Defaults>(localStorage, 'posting');
+if (earlier) setPostingDefaults(earlier);
+localStorage.removeItem('posting');
 
 logins.subscribe(() => keep(stored.peek()));

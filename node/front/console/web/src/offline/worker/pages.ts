@@ -11,7 +11,8 @@ const patience = 3000;
 const isPublic = (path: string) => /^\/(about\/?$|tags\/[^/]+\/?$|@[^/])/.test(path);
 
 /** Reports whether a public page leads on to another path, which the app would not know. */
-const isAlias = (path: string) => /^\/@.+\/(featured|follow|reply)\/?$/.test(path) || path.toLowerCase().includes(`@${location.hostname}`);
+const isAlias = (path: string) =>
+  /^\/@.+\/(embed|featured|follow|reply)\/?$/.test(path) || path.toLowerCase().includes(`@${location.hostname}`);
 
 export const isView = (path: string) => !/\.rss\/?$/.test(path) && (isPublic(path) || bundle.sections.includes(path.split('/')[1] ?? ''));
 
