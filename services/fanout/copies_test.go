@@ -88,7 +88,9 @@ var notImported = map[store.Family][]uint8{
 		schema.FieldAliases, schema.FieldMovedTo, // reported as omitted
 		schema.FieldOrigin, schema.FieldActor, schema.FieldJoined, schema.FieldDomainStanding, schema.FieldSuspendedThere, // of other servers
 		schema.FieldMarkup, schema.FieldTotals, schema.FieldGroup, schema.FieldSpelledName,
+		schema.FieldVerifiedLinks, // their pages link to the old profile
 	},
+	schema.FamilyFollowedTag: {schema.FieldTagSpelling},
 	schema.FamilyPost: {
 		schema.FieldEditMentions, schema.FieldNamed, schema.FieldTo, schema.FieldLateNames, // a copy mentions nobody
 		schema.FieldImported, schema.FieldRestoredBy, schema.FieldThread, schema.FieldHasQuotes, schema.FieldPreview, // written by the cluster
@@ -99,7 +101,7 @@ var notImported = map[store.Family][]uint8{
 	},
 	schema.FamilyEdit: {schema.FieldEditMentions, schema.FieldPollEnd, schema.FieldFederates, schema.FieldReplacedMarkup, schema.FieldEditTags}, // for fan-out and other servers
 	schema.FamilyFile: {
-		schema.FieldPlayback, schema.FieldHashes, // follows from the content
+		schema.FieldConversion, schema.FieldPlayback, schema.FieldHashes, // follows from the content
 		schema.FieldDue, schema.FieldReport, schema.FieldAction, schema.FieldSource, schema.FieldCopy, // of files that are not the account's media
 	},
 	schema.FamilyFollowing: {schema.FieldSince}, // the import follows anew

@@ -109,6 +109,8 @@ func (w *fixture) populate(l *log) population {
 	synctest.Wait()
 	w.changeSettings(p)
 	w.follow(cyd, ann)
+	w.write(schema.PasskeyRecord{Name: "key", CredentialID: []byte{1}}.Put(ann.User, 1))
+	w.write(store.Mutation{Key: schema.Identity(ann.User, schema.IdentityID("https://id.example", schema.SubjectClaim, "ann")), Op: store.Put, Value: []byte("https://id.example")})
 	w.write(store.Mutation{Key: schema.Push(ann.User, notice.ID), Op: store.Put, Value: schema.Document(schema.PushRecord{})})
 	w.write(store.Mutation{Key: schema.PollEnded(ann.User, post), Op: store.Put, Value: schema.EncodeCause(schema.Cause{At: 1, By: ann.User})})
 	w.write(append(schema.FileReport(social.Report{ID: notice.ID, Kind: social.ReportAppeal, User: ann.User}), schema.ReachChanged(ann.User, schema.ReachLock))...)
