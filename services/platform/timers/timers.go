@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
-	"maps"
 	"sync"
 	"time"
 
@@ -40,7 +39,8 @@ type Runner struct {
 	Log      *slog.Logger
 }
 
-// Slow says that the handler of a kind runs beside the others, so that they need not wait for it.
+// Slow says that the handler of a kind runs beside the others, so that they need not wait for it. Its timers start round-robin by slot,
+// so that one account's backlog does not hold up those of others.
 type Slow struct {
 	Timeout time.Duration
 	AtOnce  int
@@ -53,68 +53,40 @@ func (r Runner) Run(ctx context.Context) {
 	var slow sync.WaitGroup
 	defer slow.Wait()
 	running := activity{began: map[store.Key]schema.TimerKind{}, failed: map[store.Key]time.Time{}}
-	for {
+	run := func(t stored) {
+		err := r.fire(ctx, t)
+		if running.end(t.row.Key, err); err != nil {
+			r.Log.Debug("a timer failed; will retry", "timer", t.row.Key.Sort, "error", err)
+		}
+	}
+	for turns := map[schema.TimerKind]store.Slot{}; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
 		}
 		running.allowRetries()
+		waiting := backlog{}
 		for e := range r.due(ctx, r.Now()) {
-			if !r.Leads(e.Key.Slot) {
+			if !r.Leads(e.Key.Slot) || running.has(e.Key) {
 				continue
 			}
 			t, _ := schema.DecodeDocument[schema.Timer](e.Row) // a malformed one has no handler
-			run := func() {
-				err := r.fire(ctx, e, t)
-				if running.end(e.Key, err); err != nil {
-					r.Log.Debug("a timer failed; will retry", "timer", e.Key.Sort, "error", err)
+			if _, isSlow := r.Slow[t.Kind]; isSlow {
+				waiting.add(stored{t, e})
+			} else {
+				run(stored{t, e})
+			}
+		}
+		for kind, limits := range r.Slow {
+			for _, t := range waiting.from(kind, turns[kind]) {
+				if !running.begin(t, limits.AtOnce) {
+					break
 				}
-			}
-			switch most := r.Slow[t.Kind].AtOnce; {
-			case !running.begin(e.Key, t.Kind, max(most, 1)):
-			case most > 0:
-				slow.Go(run)
-			default:
-				run()
+				turns[kind] = t.row.Key.Slot + 1
+				slow.Go(func() { run(t) })
 			}
 		}
-	}
-}
-
-// activity has the timers that must not start now.
-type activity struct {
-	mu     sync.Mutex
-	began  map[store.Key]schema.TimerKind
-	failed map[store.Key]time.Time
-}
-
-func (a *activity) allowRetries() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	maps.DeleteFunc(a.failed, func(_ store.Key, at time.Time) bool { return time.Since(at) > retryAfter })
-}
-
-func (a *activity) begin(timer store.Key, kind schema.TimerKind, most int) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, other := range a.began {
-		if other == kind {
-			most--
-		}
-	}
-	if most <= 0 || a.began[timer] != "" || !a.failed[timer].IsZero() {
-		return false
-	}
-	a.began[timer] = kind
-	return true
-}
-
-func (a *activity) end(timer store.Key, err error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if delete(a.began, timer); err != nil {
-		a.failed[timer] = time.Now()
 	}
 }
 
@@ -135,20 +107,20 @@ func (r Runner) due(ctx context.Context, now time.Time) iter.Seq[store.Entry] {
 	}
 }
 
-func (r Runner) fire(ctx context.Context, e store.Entry, t schema.Timer) error {
+func (r Runner) fire(ctx context.Context, t stored) error {
 	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{}), cmp.Or(r.Slow[t.Kind].Timeout, timeout))
 	defer cancel()
 	handle := r.Handlers[t.Kind]
 	if handle == nil {
 		return fmt.Errorf("unknown kind %q", t.Kind)
 	}
-	if restoring, err := r.isRestoring(ctx, e); err != nil || restoring {
+	if restoring, err := r.isRestoring(ctx, t.row); err != nil || restoring {
 		return cmp.Or(err, errors.New("its subject may still be in the backup"))
 	}
-	if err := handle(ctx, t); err != nil && social.KindOf(err) != social.NotFound {
+	if err := handle(ctx, t.Timer); err != nil && social.KindOf(err) != social.NotFound {
 		return err
 	}
-	_, err := r.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.RemoveAsRead(e.Key, e.Row)}})
+	_, err := r.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.RemoveAsRead(t.row.Key, t.row.Row)}})
 	return err
 }
 
