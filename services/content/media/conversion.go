@@ -86,7 +86,9 @@ func (s *Service) convert(ctx context.Context, m schema.Medium) (none social.Med
 	running, cancel := context.WithTimeout(ctx, ffmpegTime)
 	defer cancel()
 	most := 3 * s.cfg.MaxBytes // H.264 takes more room
-	if err := recordings.Convert(running, s.cfg.FFmpeg, from.Name(), to.Name(), s.cfg.MaxPixels, most); err != nil {
+	if err := recordings.Convert(running, s.cfg.FFmpeg, from.Name(), to.Name(), s.cfg.MaxPixels, most); recordings.WasInterrupted(err) {
+		return none, err
+	} else if err != nil {
 		return none, fmt.Errorf("%w: ffmpeg: %w", errInconvertible, err)
 	}
 	size, err := to.Seek(0, io.SeekEnd)

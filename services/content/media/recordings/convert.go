@@ -2,6 +2,7 @@ package recordings
 
 import (
 	"context"
+	"errors"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -17,6 +18,12 @@ func Convert(ctx context.Context, ffmpeg, from, to string, maxPixels int, maxByt
 	return command(ctx, ffmpeg, "mov", from, maxPixels, "-map", "0:v:0", "-map", "0:a:0?", "-map_metadata", "-1", "-map_chapters", "-1", "-vf", fit, "-fpsmax", "60",
 		"-c:v", "libx264", "-preset", "veryfast", "-maxrate", "8M", "-bufsize", "16M", "-pix_fmt", "yuv420p", "-c:a", "aac",
 		"-fs", strconv.FormatInt(maxBytes, 10), "-movflags", "+faststart", "-f", "mp4", "-y", "file:"+to).Run()
+}
+
+// WasInterrupted reports whether ffmpeg has ended because of SIGTERM or SIGINT, which it gets along with a node that is stopped.
+func WasInterrupted(err error) bool {
+	exit, ok := errors.AsType[*exec.ExitError](err)
+	return ok && exit.ExitCode() == 255
 }
 
 // command returns ffmpeg for one input file.
