@@ -2,6 +2,7 @@ package accounts_test
 
 import (
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/signintest"
 	"grapevine/testnet/simcluster"
@@ -87,5 +89,37 @@ func TestSingleSignOnCanBeTheOnlyWayAndSessionsOutlastTheProvider(t *testing.T) 
 		w.PostText("bob", 0, "Still here")
 		w.Succeeds(w.Operator().RemoveProvider(ctx))
 		w.Succeeds(w.visitor.LogIn(ctx, "bob", simcluster.Password))
+	})
+}
+
+func TestANodeThatCannotReadTheRulesForLoggingInOpensNothing(t *testing.T) {
+	withProvider(t, func(w campus) {
+		ctx, at := w.T.Context(), 1
+		for w.OwnsSlot(at, schema.ProviderSetting().Slot) {
+			at++
+		}
+		var names []string // which that node can log in by itself
+		for i := 0; len(names) < 2; i++ {
+			if name := fmt.Sprint("member", i); w.OwnsSlot(at, schema.Name(name).Slot) {
+				if w.Join(name); slices.Contains(w.OwnersOf(name), at) {
+					names = append(names, name)
+				}
+			}
+		}
+		linked, moderator := social.Credentials{Username: names[0], Password: simcluster.Password}, names[1]
+		w.Succeeds(w.visitor.LinkIdentity(ctx, client.NewIdentityLink{Identity: w.signOn("ada").Identity, Credentials: linked}))
+		w.Succeeds(w.Operator().SetRole(ctx, "@"+moderator, social.RoleModerator))
+		w.Settle()
+		for i := range w.Nodes {
+			w.Crash(i)
+		}
+		w.Start(at)
+		w.Settle()
+
+		visitor := w.As(simcluster.Visitor, at)
+		w.Refused(503, "")(visitor.LogIn(ctx, linked.Username, linked.Password))
+		w.Refused(503, "")(visitor.BeginSignOn(ctx, false))
+		w.Refused(503, "")(w.As(moderator, at).AuditLogOf(ctx, "@"+linked.Username, social.PageRequest{}))
+		w.Succeeds(visitor.LogIn(ctx, moderator, simcluster.Password))
 	})
 }

@@ -92,10 +92,22 @@ func (s *Service) staff(ctx context.Context, who social.Identity, least social.R
 	if err == nil && u.Role.Rank() < least.Rank() {
 		err = social.Errorf(social.Forbidden, "this requires the %s role; an admin or the operator can grant it with `grapevine user role`", least)
 	}
-	if err == nil && s.Policy.RequiresStaffTwoFactor(ctx) {
-		err = s.checkSecondFactor(ctx, u.ID)
+	if err == nil {
+		err = s.checkRequiredFactor(ctx, u.ID)
 	}
 	return staff{u.ID, u.Username, u.Role.Rank()}, err
+}
+
+// checkRequiredFactor fails for staff without a second factor, unless it is known that they need none.
+func (s *Service) checkRequiredFactor(ctx context.Context, user string) error {
+	isRequired, unknown := s.Policy.RequiresStaffTwoFactor(ctx)
+	if !isRequired && unknown == nil {
+		return nil
+	}
+	if err := s.checkSecondFactor(ctx, user); err != nil {
+		return cmp.Or(unknown, err)
+	}
+	return nil
 }
 
 func (s *Service) checkSecondFactor(ctx context.Context, user string) error {

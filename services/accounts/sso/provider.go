@@ -22,11 +22,17 @@ var errNoProvider = social.Errorf(social.NotFound, "this community has no single
 
 // Provider returns the community's provider without its secret, or NotFound.
 func (s *Service) Provider(ctx context.Context) (social.Provider, error) {
-	p := s.cfg.Load(ctx).Provider
-	if p.RedirectURI = s.redirectURI(); p.Issuer == "" {
-		return p, errNoProvider
+	p, err := s.configured(ctx)
+	p.RedirectURI = s.redirectURI()
+	return p.Provider, err
+}
+
+func (s *Service) configured(ctx context.Context) (schema.Provider, error) {
+	p, err := s.cfg.Load(ctx)
+	if err == nil && p.Issuer == "" {
+		err = errNoProvider
 	}
-	return p, nil
+	return p, err
 }
 
 func (s *Service) redirectURI() string {
@@ -42,12 +48,16 @@ func (s *Service) SetProvider(ctx context.Context, wanted social.Provider) (none
 	if u, err := url.Parse(wanted.Issuer); err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, u.Hostname())) {
 		return none, social.InvalidField("issuer", "must be an https URL, such as https://id.example.org")
 	}
-	p, old := schema.Provider{Provider: wanted}, s.cfg.Load(ctx)
+	old, err := s.cfg.Load(ctx)
+	if err != nil {
+		return none, err
+	}
+	p := schema.Provider{Provider: wanted}
 	if old.Issuer == p.Issuer {
 		if p.Imported = old.Imported; old.ClientID == p.ClientID {
 			p.SealedSecret = old.SealedSecret
 		}
-	} else if err := s.Check(ctx, p); err != nil {
+	} else if err := s.check(ctx, p); err != nil {
 		return none, social.InvalidField("issuer", "does not answer as an OpenID provider (%.300s); copy it exactly from the provider's configuration", err)
 	}
 	if err := s.Save(ctx, p); err != nil {
@@ -73,8 +83,8 @@ func (s *Service) RemoveProvider(ctx context.Context) error {
 	return s.cfg.Store(ctx, schema.Provider{})
 }
 
-// Check fails unless a provider answers this node.
-func (s *Service) Check(ctx context.Context, p schema.Provider) error {
+// check fails unless a provider answers this node.
+func (s *Service) check(ctx context.Context, p schema.Provider) error {
 	ctx, cancel := context.WithTimeout(s.cfg.WithClient(ctx), timeout)
 	defer cancel()
 	_, err := discover(ctx, p)
@@ -101,8 +111,8 @@ type connection struct {
 }
 
 func (s *Service) connect(ctx context.Context) (c connection, err error) {
-	if c.Provider = s.cfg.Load(ctx); c.Issuer == "" {
-		return c, errNoProvider
+	if c.Provider, err = s.configured(ctx); err != nil {
+		return c, err
 	}
 	if err := s.attempts.Take(time.Now(), ratelimit.Client(ctx)); err != nil {
 		return c, err

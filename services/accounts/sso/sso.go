@@ -31,7 +31,7 @@ type Config struct {
 	PublicURL string
 	Now       func() time.Time
 	// Load and Store keep the provider.
-	Load  func(context.Context) schema.Provider
+	Load  func(context.Context) (schema.Provider, error)
 	Store func(context.Context, schema.Provider) error
 	// WithClient adds the HTTP client that reaches the provider, as oauth2.HTTPClient.
 	WithClient func(context.Context) context.Context
@@ -83,8 +83,10 @@ func (s *Service) Begin(ctx context.Context, again bool) (social.SignOn, error) 
 func (s *Service) Finish(ctx context.Context, in social.SignOnCallback) (none social.SignOnResult, _ error) {
 	answer, _ := url.ParseQuery(strings.TrimPrefix(in.Query, "?"))
 	f, ok := s.flows.Open(in.Flow, s.cfg.Now())
-	p := s.cfg.Load(ctx)
+	p, err := s.cfg.Load(ctx)
 	switch {
+	case err != nil:
+		return none, err
 	case !ok || answer.Get("state") != f.State || f.Issuer != p.Issuer:
 		return none, errExpired
 	case answer.Has("error"):
@@ -136,10 +138,11 @@ func (s *Service) redeem(ctx context.Context, f flow, code string) (said claims,
 
 func (s *Service) person(ctx context.Context, identity string) (social.ExternalIdentity, error) {
 	person, ok := s.identities.Open(identity, s.cfg.Now())
-	if !ok || person.Issuer != s.cfg.Load(ctx).Issuer {
-		return person, errExpired
+	p, err := s.cfg.Load(ctx)
+	if err == nil && (!ok || person.Issuer != p.Issuer) {
+		err = errExpired
 	}
-	return person, nil
+	return person, err
 }
 
 // SignUp creates an account without a password for the identity that Finish has returned.

@@ -20,11 +20,26 @@ const maxLinks = 20
 
 var errLinked = social.Errorf(social.Conflict, "your single sign-on already belongs to an account; log in to that one")
 
-func (s *Service) provider(ctx context.Context) schema.Provider {
+func (s *Service) provider(ctx context.Context) (schema.Provider, error) {
 	if s.policy == nil {
-		return schema.Provider{}
+		return schema.Provider{}, nil
 	}
 	return s.policy.Provider(ctx)
+}
+
+// checkMethod fails if single sign-on is the only way to log in, and an account has used another. A node that cannot tell refuses only accounts with a link,
+// so that it keeps serving communities without a provider.
+func (s *Service) checkMethod(ctx context.Context, a account) error {
+	if a.method == byProvider {
+		return nil
+	}
+	p, err := s.provider(ctx)
+	if err != nil {
+		_, _, err = s.links(ctx, a)
+	} else if p.Only {
+		err = social.Errorf(social.Forbidden, "single sign-on is the only way to log in here; log in with %s in a browser", p.Name)
+	}
+	return err
 }
 
 // linkedTo returns the oldest account of an identity, or the zero account, and whether its link has outlasted the resets of its password.
@@ -89,12 +104,16 @@ func (s *Service) link(ctx context.Context, a account, person social.ExternalIde
 	return nil
 }
 
-// links returns the keys of an account's links, and whether one of them logs in through the current provider.
+// links returns the keys of an account's links, and whether one of them logs in through the current provider. If there are any, that must be known.
 func (s *Service) links(ctx context.Context, a account) (keys []store.Key, isLinked bool, _ error) {
 	entries, err := txn.ScanSerial(ctx, s.rows, schema.Of(schema.FamilyIdentity, a.user.ID, "", false, maxLinks))
+	if err != nil || len(entries) == 0 {
+		return nil, false, err
+	}
+	p, err := s.provider(ctx)
 	for _, e := range entries {
 		last, _ := e.Row.Last()
-		keys, isLinked = append(keys, e.Key), isLinked || string(last.Value) == s.provider(ctx).Issuer && schema.IsAuthorized(e.Row, a.credential)
+		keys, isLinked = append(keys, e.Key), isLinked || string(last.Value) == p.Issuer && schema.IsAuthorized(e.Row, a.credential)
 	}
 	return keys, isLinked, err
 }
@@ -131,10 +150,13 @@ func (s *Service) LinkAndLogIn(ctx context.Context, person social.ExternalIdenti
 // Unlink removes the links to single sign-on of the authenticated user, whom ref must name, unless that would lock the user out.
 func (s *Service) Unlink(ctx context.Context, who social.Identity, ref, password string) error {
 	a, err := s.reauthenticate(ctx, who, ref, "password", password)
-	switch {
+	if err != nil {
+		return err
+	}
+	switch p, err := s.provider(ctx); {
 	case err != nil:
 		return err
-	case s.provider(ctx).Only:
+	case p.Only:
 		return social.Errorf(social.Conflict, "single sign-on is the only way to log in here, so the link must stay")
 	case a.PHC == "":
 		return social.Errorf(social.Conflict, "the account has no password; set one first")

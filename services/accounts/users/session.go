@@ -173,8 +173,8 @@ func (s *Service) startSession(ctx context.Context, a account, device string) so
 // the account may log in.
 func (s *Service) checkLogin(ctx context.Context, name, password string) (account, error) {
 	a, err := s.identify(ctx, name, password)
-	if p := s.provider(ctx); err == nil && p.Only && a.method != byProvider {
-		err = social.Errorf(social.Forbidden, "single sign-on is the only way to log in here; log in with %s in a browser", p.Name)
+	if err == nil {
+		err = s.checkMethod(ctx, a)
 	}
 	if err == nil {
 		err = s.standingError(ctx, a)

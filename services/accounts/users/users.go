@@ -50,7 +50,7 @@ type Policy interface {
 	// IPDays returns for how many days the addresses of sign-ups and logins are kept.
 	IPDays(ctx context.Context) (int, error)
 	// Provider returns the community's provider of single sign-on.
-	Provider(ctx context.Context) schema.Provider
+	Provider(ctx context.Context) (schema.Provider, error)
 	// StaffSeen notes that a moderator or an admin has made a request.
 	StaffSeen()
 	// Staff returns the ids of the accounts to notify of a sign-up.
@@ -341,7 +341,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 	return nil
 }
 
-// ConfirmDeletion is Delete for a device that others may have their hands on.
+// ConfirmDeletion is Delete, if the password is right.
 func (s *Service) ConfirmDeletion(ctx context.Context, who social.Identity, ref, password string) error {
 	if _, err := s.reauthenticate(ctx, who, ref, "password", password); err != nil {
 		return err

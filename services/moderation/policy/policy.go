@@ -4,7 +4,7 @@
 // The rules are stored in one slot, and every node caches them in memory. An owner's cache is
 // invalidated when the rows change; another node's is up to a second old. While no owner is
 // reachable, the last known rules apply. A node that has never read the rules accepts posts, but no
-// sign-ups. The members-only setting has stricter rules, which are in visitors.go.
+// sign-ups, and no login that they might forbid. The members-only setting has stricter rules, which are in visitors.go.
 package policy
 
 import (
