@@ -171,7 +171,8 @@ func TestNewFeaturesWaitUntilTheUpgradeIsFinalized(t *testing.T) {
 			must(c.As("ann", 0).SetPostingDefaults(ctx, social.PostingDefaultsPatch{LocalOnly: new(false)}))
 			_, field := c.As("ann", 0).SetPostingDefaults(ctx, social.PostingDefaultsPatch{LocalOnly: new(true)})
 			_, setting := c.Operator().ChangeSettings(ctx, social.SettingsPatch{RestrictModerators: new(true)})
-			for _, err := range []error{field, setting} {
+			logo := c.Operator().RemoveCommunityImage(ctx, client.CommunityLogo)
+			for _, err := range []error{field, setting, logo} {
 				if (err == nil) != isFinalized || err != nil && (client.StatusOf(err) != http.StatusServiceUnavailable || !strings.Contains(err.Error(), "finalized")) {
 					t.Errorf("finalized: %t, and a new feature gets %v", isFinalized, err)
 				}

@@ -47,6 +47,7 @@ var (
 	CaseRecords        = feature(Feature{Name: "evidence for appeals, mailbox blocks by suspension, and email and events for staff", Version: 5, Before: omitted})
 	SignInMethods      = feature(Feature{Name: "passkeys, single sign-on, and requiring a second factor of staff", Version: 5})
 	PublishedServers   = feature(Feature{Name: "publishing the known servers and the blocked domains", Version: 5})
+	LogoAndIcon        = feature(Feature{Name: "a logo and an app icon", Version: 5})
 	LinksAndVideos     = feature(Feature{Name: "verifying links in profiles, and converting videos", Version: 5, Before: omitted})
 	LateMentions       = feature(Feature{Name: "mentions of names that were unreachable", Version: 5, Before: omitted})
 
