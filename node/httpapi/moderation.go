@@ -40,7 +40,7 @@ type Moderation interface {
 	Describe(ctx context.Context, who social.Identity, in social.CommunityPatch) (social.Community, error)
 	Document(ctx context.Context, kind social.DocumentKind) (social.Document, error)
 	SetDocument(ctx context.Context, who social.Identity, kind social.DocumentKind, in social.NewDocument) (social.Document, error)
-	// SetCommunityPicture removes the image if file is nil.
+	// SetCommunityImage removes the image if file is nil.
 	SetCommunityImage(ctx context.Context, who social.Identity, which social.CommunityImage, file io.Reader) (social.Community, error)
 	Filters(ctx context.Context, who social.Identity) ([]social.Filter, error)
 	AddFilter(ctx context.Context, who social.Identity, in social.NewFilter) (social.Filter, error)

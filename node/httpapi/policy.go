@@ -88,7 +88,7 @@ func checksPassword(r *http.Request) bool {
 		return true
 	}
 	switch r.Method + " " + path.Base(r.URL.Path) {
-	case "PUT password", "PUT email", "POST two-factor", "POST disable", "POST move", "POST options", "POST remove", "POST unlink":
+	case "PUT password", "PUT email", "POST two-factor", "POST disable", "POST move", "POST options", "POST remove", "POST unlink", "POST deletion":
 		return true
 	}
 	return strings.HasPrefix(r.URL.Path, resetsPath)

@@ -70,10 +70,7 @@ func (a *api) userRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "confirm-deletion", Method: http.MethodPost, Path: "/v1/users/{user}/deletion", Tags: tags,
 		Summary: "Delete your account, if the password is right", DefaultStatus: http.StatusNoContent, Errors: []int{http.StatusForbidden},
-	}, func(ctx context.Context, in *struct {
-		UserInput
-		Body apitypes.Proof
-	}) (*struct{}, error) {
+	}, func(ctx context.Context, in *ProofInput) (*struct{}, error) {
 		return nil, a.Users.ConfirmDeletion(ctx, viewer(ctx), in.User, in.Body.Password)
 	})
 }

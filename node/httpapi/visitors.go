@@ -79,7 +79,7 @@ func (x *exchange) admit() error {
 	switch {
 	case err == nil:
 		x.isMember = !who.Anonymous()
-	case file != "" && x.isCommunityPicture(file), diagnostics[pattern] && social.KindOf(err) == social.Unavailable:
+	case file != "" && x.showsCommunityImage(file), diagnostics[pattern] && social.KindOf(err) == social.Unavailable:
 		return nil
 	case file != "" && errors.Is(err, social.ErrMembersOnly) && x.r.URL.Query().Has(media.SignatureParam):
 		return errBadSignature
@@ -103,7 +103,7 @@ func (x *exchange) mustProveIdentity(need access) bool {
 	}
 }
 
-func (x *exchange) isCommunityPicture(file string) bool {
+func (x *exchange) showsCommunityImage(file string) bool {
 	c, err := x.api.Moderation.Community(x.r.Context())
 	return err == nil && slices.ContainsFunc(slices.Collect(maps.Values(c.Images())), func(m *social.Media) bool { return m != nil && m.ID == file })
 }
