@@ -274,11 +274,12 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	conversationService := conversations.New(n.store, postService, accounts, n.store.Watermarks())
 	insightService, census := n.startInsights()
 	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Secrets: n.secrets, Now: n.deps.Now})
-	imports, takeovers := n.makeImports(accounts, postService, grants, pushes, moderators)
+	signOn := n.makeSignOn(moderators)
+	imports, takeovers := n.makeImports(accounts, postService, grants, signOn, pushes, moderators)
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Previews: previewService,
 		Publishing: publisher,
-		Moderation: moderators, Security: accounts, Passkeys: accounts, SignOn: takeovers.SignOn, Channels: inbox,
+		Moderation: moderators, Security: accounts, Passkeys: accounts, SignOn: signOn, Channels: inbox,
 		Media:         uploads,
 		Emoji:         n.emoji,
 		Notifications: inbox,
