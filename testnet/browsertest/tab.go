@@ -147,10 +147,10 @@ func (p *Tab) Act(name string) {
 	p.Until(`!document.querySelector('.menu .popup')`)
 }
 
-// Pick chooses an item in the menu of the first post.
+// Pick chooses an item in the menu of the first post or list entry.
 func (p *Tab) Pick(label string) {
 	p.T.Helper()
-	p.Click(".post .menu > button")
+	p.Click(":is(.post, .item) .menu > button")
 	p.Press(label)
 }
 

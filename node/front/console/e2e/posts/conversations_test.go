@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"grapevine/testnet/browsertest"
 )
@@ -15,6 +16,7 @@ func TestConversationsAndInput(t *testing.T) {
 		"replies take the language and direction of their text":   otherScripts,
 		"accents stay in their post, and versions under warnings": staysCovered,
 		"Cancel stops a redraft":                                  cancelledRedraft,
+		"a scheduled post says why it has failed":                 failedLater,
 	})
 }
 
@@ -62,6 +64,15 @@ func threadsInHome(t *testing.T, s *browsertest.Fixture) {
 	p.Click(".unfold")
 	startsWith(p, "Tea?|Yes|When?|Now|I have two")
 	p.Until(`scrollTo(0, 1e6), !document.querySelector('main .foot') && [...document.querySelectorAll('.post .text')].at(-1).textContent === 'filler 0'`)
+
+	bob.Post("verse two", "reply_to", bob.Post("verse one"))
+	p.UntilRead("/v1/users/@asker/posts", `r.items[0]?.text === 'verse two'`)
+	p.GoTo("/@asker/with_replies")
+	startsWith(p, "verse one|verse two")
+	bob.Post("@threader this one", "reply_to", ada.Post("Green or black?"))
+	p.UntilRead("/v1/timelines/mentions", `r.items[0]?.text.endsWith('this one')`)
+	p.GoTo("/mentions")
+	startsWith(p, "Green or black?|@threader this one")
 }
 
 func otherScripts(t *testing.T, s *browsertest.Fixture) {
@@ -128,4 +139,14 @@ func cancelledRedraft(t *testing.T, s *browsertest.Fixture) {
 	p.Run(`goOn()`)
 	p.Post("another")
 	a.Call("GET", "/v1/posts/"+id, nil)
+}
+
+func failedLater(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "belated")
+	id := a.Post("soon gone")
+	a.Post("too late", "reply_to", id, "publish_at", time.Now().Add(time.Hour).Format(time.RFC3339))
+	a.Call("DELETE", "/v1/posts/"+id, nil)
+	p := s.Page(a, "/scheduled")
+	p.Press("Publish now")
+	p.Shows("main .wrong", "The post that you are replying to")
 }

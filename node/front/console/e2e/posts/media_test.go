@@ -62,6 +62,14 @@ func videoAndAudioUpload(t *testing.T, s *browsertest.Fixture) {
 		p.Until(fmt.Sprintf(`(n => n?.src.includes(%q) && n.readyState >= 1 && n.duration > 0)(document.querySelector('.post video, .post audio'))`, a.Newest().Media[0].ID))
 	}
 	p.Until("window.progressed")
+
+	const player = `document.querySelector('.post :is(video, audio)[controls]')`
+	p.Run(`window.left = ` + player + `; left.ontimeupdate = () => { window.place = left.currentTime }; left.currentTime = left.duration / 2`)
+	p.Until(`window.place > 0`)
+	p.GoTo("/about")
+	p.Until(`!left.isConnected`)
+	p.Run(`history.back()`)
+	p.Until(`Math.abs(` + player + `?.currentTime - place) < 0.001`)
 }
 
 func dropping(t *testing.T, s *browsertest.Fixture) {

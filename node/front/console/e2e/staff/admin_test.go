@@ -1,14 +1,24 @@
 package staff_test
 
 import (
+	"context"
+	"net/http"
 	"testing"
 
+	"grapevine/services/platform/delivery"
 	"grapevine/testnet/browsertest"
 )
 
+// receiver accepts every webhook.
+type receiver struct{}
+
+func (receiver) Send(context.Context, delivery.Request) (delivery.Reply, error) {
+	return delivery.Reply{Status: http.StatusOK}, nil
+}
+
 func TestAnAdminNeedsNoTerminal(t *testing.T) {
 	t.Parallel()
-	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: browsertest.NewCluster(t, 1)}
+	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: browsertest.NewCluster(t, 1, func(c *browsertest.Cluster) { c.Poster = receiver{} })}
 	ada := s.Admin(t, "ada")
 	ada.Post("Green #tea")
 	p := s.Page(ada, "/moderation/appearance")
@@ -30,9 +40,27 @@ func TestAnAdminNeedsNoTerminal(t *testing.T) {
 	p.CheckAtBothWidths("admin-overview")
 	p.GoTo("/moderation/webhooks")
 	p.Send("#webhook", "url", "https://hooks.example/reports")
-	p.Visible("#webhook-secret")
+	secret := p.Read("#webhook-secret")
 	p.Click("dialog .tool")
-	p.Press("Remove")
+	p.Pick("Replace secret key")
+	p.Send("dialog")
+	if p.Read("#webhook-secret") == secret {
+		t.Error("the webhook has kept its secret")
+	}
+	p.Click("dialog:has(#webhook-secret) .tool")
+	p.Pick("Edit")
+	p.Send("dialog", "url", "https://hooks.example/staff")
+	p.Shows(".item", "/staff")
+	p.Pick("Send a test")
+	p.Refreshed(`document.querySelector('dialog .item')?.textContent.includes('Delivered Test')`)
+	p.CheckAtBothWidths("webhook-deliveries")
+	p.Press("Send again")
+	p.Until(`performance.getEntriesByType('resource').some(r => r.name.endsWith('/redeliver') && r.responseStatus < 300)`)
+	p.Click("dialog .tool")
+	p.Pick("Disable")
+	p.Shows(".item", "Disabled")
+	p.Pick("Remove")
+	p.Send("dialog")
 	p.Shows("main", "No webhooks")
 
 	visitor := browsertest.Open(s.Browser, t, ada.URL+"/@ada")

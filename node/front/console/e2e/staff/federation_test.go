@@ -68,12 +68,16 @@ func turnOnFederation(p *browsertest.Tab) {
 	p.Shows("#domain .field .wrong", "must be a domain name")
 	p.Fill("#domain [name=domain]", "https://Spam."+browsertest.FarHost+"/")
 	p.Fill("#domain [name=comment]", "Sends spam")
+	p.Fill("#domain [name=public_comment]", "Spam")
+	p.Click("#domain [name=obfuscate]")
 	p.Click("#domain [type=submit]")
 	p.Shows("dialog", "This affects no follows or posts")
 	p.Click("dialog [type=submit]")
 	p.Shows(".item", "spam."+browsertest.FarHost+"Sends spam")
 	p.Shows(".item .pill", "Suspended")
 	p.CheckLayout("moderation-federation")
+	p.Send("#federation", "publish_blocks", "everyone", "publish_block_reasons", "everyone")
+	p.UntilRead("/api/v1/instance/domain_blocks", `r[0]?.comment === 'Spam' && r[0].domain.includes('*')`)
 	p.Press("Remove")
 	p.Shows(".foot", "No rules")
 }
@@ -137,6 +141,9 @@ func readRemotePosts(p *browsertest.Tab, bo browsertest.RemoteAccount) {
 		p.Click(fmt.Sprintf(`[data-choice="%d"]`, choice))
 	}
 	p.CheckLayout("federated")
+	p.GoTo("/about") // the choices outlast the view
+	p.Until(`!document.querySelector('.poll')`)
+	p.Run(`history.back()`)
 	p.Press("Vote")
 	bo.Gets("Green")
 	bo.Gets("White")

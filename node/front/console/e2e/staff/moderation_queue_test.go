@@ -82,6 +82,10 @@ func actingOnManyReports(t *testing.T, s *browsertest.Fixture) {
 
 	theirs := s.Page(colleague, "/moderation/open?show=mine")
 	theirs.Until(`document.querySelectorAll('.report').length === 3`)
+	theirs.Click(caseOf(first) + " [data-action=classify]")
+	theirs.Send("dialog", "reason", "legal")
+	theirs.Shows(caseOf(first), "Illegal content")
+	theirs.Until(`!document.querySelector('dialog')`)
 	theirs.Click(caseOf(first) + " [data-action=assign]")
 	theirs.Send("dialog", "assignee", "")
 	theirs.Until(`document.querySelectorAll('.report').length === 1`)

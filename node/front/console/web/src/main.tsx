@@ -1,14 +1,12 @@
 // Starts the app.
 
-import { on } from './core/live';
-import { renewLogins, revoke } from './core/login';
-import { applyAppearance } from './shell/theme';
 import './styles/index.css';
 import { effect } from '@preact/signals';
 import { render } from 'preact';
 import { ignore } from './core/http';
 import { loadCatalog, number } from './core/i18n';
-import { goLive } from './core/live';
+import { goLive, on } from './core/live';
+import { renewLogins, revoke } from './core/login';
 import { followLinks } from './core/router';
 import { onViewerChange, viewerID } from './core/session';
 import { announceNotifications } from './notifications/announce';
@@ -17,7 +15,7 @@ import { App } from './shell/app';
 import { onKey } from './shell/keys';
 import { explainMissingScripts } from './shell/outdated';
 import { match } from './shell/routes';
-import { applyTheme } from './shell/theme';
+import { applyAppearance, applyTheme } from './shell/theme';
 import { community, isShutOut, loadCommunity } from './store/community';
 import { loadEmoji } from './store/emoji';
 import { loadPostingDefaults } from './store/posting';

@@ -1,6 +1,5 @@
 // The form that writes and edits posts, threads and messages.
 
-import { isComposing } from '../ui/composing';
 import './compose.css';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { messageOf, Problem } from '../core/http';
@@ -8,6 +7,7 @@ import { t, tc } from '../core/i18n';
 import type { Post } from '../core/types';
 import { loadPostingDefaults } from '../store/posting';
 import { classes } from '../ui/classes';
+import { isComposing } from '../ui/composing';
 import { sayError } from '../ui/toast';
 import type { Task } from './draft';
 import { focusAtEnd, type TextField, useField, type Wrong, WrongContext } from './fields';

@@ -2,6 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import { api } from '../core/api';
+import { problemOf } from '../core/http';
 import { fill, t } from '../core/i18n';
 import { segment } from '../core/links';
 import { useLoad } from '../core/load';
@@ -42,7 +43,7 @@ function Attachments({ ids }: { ids: string[] }) {
 }
 
 function Item({ job, reload }: { job: Job; reload: () => Promise<void> }) {
-  const { id, run_at, error } = job;
+  const { id, run_at } = job;
   const { visibility = 'public', local_only, to, reply_to, quote, content_warning, text, media, poll } = postOf(job);
   const hasFailed = job.state === 'dead';
   const [retries, setRetries] = useState(0);
@@ -101,7 +102,7 @@ function Item({ job, reload }: { job: Job; reload: () => Promise<void> }) {
       )}
       {hasFailed && (
         <p class="wrong" dir="auto">
-          {error}
+          {problemOf(job).message}
         </p>
       )}
       <div class="row">

@@ -23,6 +23,7 @@ const known = (n: number): [RegExp, string][] => [
     /this community does not allow|is not allowed in this community/,
     t('This community does not allow some of these words, links or files.'),
   ],
+  [/^type: is required/, t('The file does not say what it lists. Choose that above.')],
   [/^poll.*listed twice/, t('The options of a poll must differ.')],
   [/the poll has ended/, t('This poll has ended.')],
   [/takes replies only|does not allow you|blocks the other/, t('The other account does not allow this.')],

@@ -34,6 +34,12 @@ export class Problem extends Error {
   }
 }
 
+/** Returns the error of a failed job, which begins with its field if it has one. */
+export function problemOf({ error = '' }: Schemas['Job']) {
+  const [, field = '', detail = error] = /^([\w.[\]]+): (.*)/s.exec(error) ?? [];
+  return new Problem(422, { field, detail: explain(422, field, detail) });
+}
+
 export const hasStatus = (error: unknown, status: number) => error instanceof Problem && error.status === status;
 export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
 

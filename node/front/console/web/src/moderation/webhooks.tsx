@@ -4,17 +4,20 @@ import { api } from '../core/api';
 import { t } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { Secret } from '../ui/clipboard';
-import { openDialog } from '../ui/dialog';
-import type { Values } from '../ui/form';
-import { Check, Input } from '../ui/form';
+import { ask, openDialog } from '../ui/dialog';
+import { Check, Input, type Values } from '../ui/form';
+import { Menu, MenuItem } from '../ui/menu';
 import { PagedList } from '../ui/page';
-import { say } from '../ui/toast';
-import { useList } from './data';
+import { Ago } from '../ui/time';
+import { reloadAll, useList } from './data';
 import { AddForm, Change, Facts, Pill, Row, Section } from './parts';
 
-const events = (): Record<string, string> => ({ 'report.created': t('Reports'), 'action.created': t('Audit log'), sign_up: t('Sign-ups') });
+type Hook = Schemas['Webhook'];
 
-const showSecret = ({ secret = '' }: { secret?: string }) =>
+const events = (): Record<string, string> => ({ 'report.created': t('Reports'), 'action.created': t('Audit log'), sign_up: t('Sign-ups') });
+const nameOf = (event: string) => (event === 'test' ? t('Test') : (events()[event] ?? event));
+
+const showSecret = ({ secret = '' }: Hook) =>
   openDialog(t('Secret key'), () => (
     <>
       <p>{t('Copy the secret key now. It will not be shown again.')}</p>
@@ -22,25 +25,68 @@ const showSecret = ({ secret = '' }: { secret?: string }) =>
     </>
   ));
 
-const add = ({ url = '', ...chosen }: Values) => api.post('/v1/webhooks', { body: { url, events: Object.keys(chosen) } }).then(showSecret);
+/** A webhook that was added through the API may have further events. */
+const Fields = ({ hook }: { hook?: Hook }) => (
+  <>
+    <Input type="url" name="url" label={t('URL')} defaultValue={hook?.url} required />
+    {[...new Set([...Object.keys(events()), ...(hook?.events ?? [])])].map((name) => (
+      <Check key={name} name={name} label={nameOf(name)} defaultChecked={hook?.events.includes(name) ?? true} />
+    ))}
+  </>
+);
 
-function Webhook({ hook: { id, url, enabled, events: kinds } }: { hook: Schemas['Webhook'] }) {
-  const buttons = (
-    <>
-      {enabled ? (
-        <Change act={() => api.post('/v1/webhooks/{id}/test', { id }).then(() => say(t('Message sent')))}>{t('Send a test')}</Change>
-      ) : (
-        <Change act={() => api.patch('/v1/webhooks/{id}', { id, body: { enabled: true } })}>{t('Enable')}</Change>
-      )}
-      <Change act={() => api.delete('/v1/webhooks/{id}', { id })}>{t('Remove')}</Change>
-    </>
-  );
+function bodyOf({ url = '', ...chosen }: Values) {
+  if (Object.keys(chosen).length === 0) throw new Error(t('Choose at least one kind of event.'));
+  return { url, events: Object.keys(chosen) };
+}
+
+const add = (values: Values) => api.post('/v1/webhooks', { body: bodyOf(values) }).then(showSecret);
+
+function Deliveries({ id }: { id: string }) {
+  const pages = useList(`deliveries ${id}`, (cursor) => api.get('/v1/webhooks/{id}/deliveries', { id, cursor }), { isLive: true });
+  const resend = (delivery: string) => api.post('/v1/webhooks/{id}/deliveries/{delivery}/redeliver', { id, delivery });
+  const states = { pending: t('Waiting'), delivered: t('Delivered'), dead: t('Failed') };
+  const tones = { pending: 'degraded', delivered: 'ok', dead: 'failing' } as const;
   return (
-    <Row buttons={buttons}>
-      <Pill text={!enabled && t('Disabled')} tone="failing" />
-      <bdi>{url}</bdi>
-      <Facts>{kinds.map((kind) => events()[kind] ?? kind)}</Facts>
-    </Row>
+    <PagedList pages={pages} nothing={t('No deliveries.')}>
+      {(d) => (
+        <Row key={d.id} buttons={d.state !== 'pending' && <Change act={() => resend(d.id)}>{t('Send again')}</Change>}>
+          <Pill text={states[d.state]} tone={tones[d.state]} />
+          {nameOf(d.event)} · <Ago at={d.created_at} />
+          <Facts>{[d.last_status, d.last_error]}</Facts>
+        </Row>
+      )}
+    </PagedList>
+  );
+}
+
+function Actions({ hook }: { hook: Hook }) {
+  const { id, url, enabled } = hook;
+  const change = (body: Schemas['WebhookPatch']) => api.patch('/v1/webhooks/{id}', { id, body }).then(reloadAll);
+  const edit = () =>
+    ask({ title: t('Webhook'), verb: t('Save changes'), about: id }, (values) => change(bodyOf(values)), <Fields hook={hook} />);
+  const showDeliveries = () => openDialog(t('Deliveries'), () => <Deliveries id={id} />);
+  const rotate = () =>
+    ask(
+      { title: t('Replace secret key') },
+      () => api.post('/v1/webhooks/{id}/secret', { id }).then(showSecret),
+      <p>{t('The old key works for another 24 hours.')}</p>,
+    );
+  const remove = () =>
+    ask(
+      { title: t('Remove'), isDangerous: true },
+      () => api.delete('/v1/webhooks/{id}', { id }).then(reloadAll),
+      <p class="text">{url}</p>,
+    );
+  return (
+    <Menu label={t('More')} class="tool">
+      <MenuItem onClick={showDeliveries}>{t('Deliveries')}</MenuItem>
+      {enabled && <MenuItem onClick={() => api.post('/v1/webhooks/{id}/test', { id }).then(showDeliveries)}>{t('Send a test')}</MenuItem>}
+      <MenuItem onClick={edit}>{t('Edit')}</MenuItem>
+      <MenuItem onClick={rotate}>{t('Replace secret key')}</MenuItem>
+      <MenuItem onClick={() => change({ enabled: !enabled })}>{enabled ? t('Disable') : t('Enable')}</MenuItem>
+      <MenuItem onClick={remove}>{t('Remove')}</MenuItem>
+    </Menu>
   );
 }
 
@@ -49,13 +95,16 @@ export function Webhooks() {
   return (
     <Section title={t('Webhooks')}>
       <AddForm id="webhook" label={t('Add webhook')} draft={false} onSubmit={add}>
-        <Input type="url" name="url" label={t('URL')} required />
-        {Object.entries(events()).map(([name, label]) => (
-          <Check key={name} name={name} label={label} defaultChecked />
-        ))}
+        <Fields />
       </AddForm>
       <PagedList pages={hooks} nothing={t('No webhooks.')}>
-        {(hook) => <Webhook key={hook.id} hook={hook} />}
+        {(hook) => (
+          <Row key={hook.id} buttons={<Actions hook={hook} />}>
+            <Pill text={!hook.enabled && t('Disabled')} tone="failing" />
+            <bdi>{hook.url}</bdi>
+            <Facts>{[...hook.events.map(nameOf), hook.disabled_reason]}</Facts>
+          </Row>
+        )}
       </PagedList>
     </Section>
   );

@@ -68,7 +68,7 @@ export function List({ id }: { id: string }) {
     // Other members make another timeline, down to its oldest post. They are hashed, because the key is stored.
     key: `list ${id} ${list.replies_policy} ${messageKey(members.join())}`,
     isTimeline: true,
-    hasThreads: true,
+    hasContext: true,
     read: (query: Query) => api.get('/v1/timelines/lists/{id}', { ...query, id, concise: true }),
   };
   const actions = (

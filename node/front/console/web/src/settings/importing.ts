@@ -3,7 +3,7 @@
 import { type Signal, signal } from '@preact/signals';
 import { api, urlOf } from '../core/api';
 import { checkSize } from '../core/file-size';
-import { messageOf, Problem, upload } from '../core/http';
+import { messageOf, Problem, problemOf, upload } from '../core/http';
 import { t } from '../core/i18n';
 import { onViewerChange } from '../core/session';
 import type { Schemas } from '../core/types';
@@ -52,17 +52,14 @@ onViewerChange(() => {
 const isShown = (one: Import) => imports.peek().includes(one);
 const isImported = (result: unknown): result is Schemas['Imported'] => result instanceof Object && 'skipped' in result;
 
-function fail({ file, step }: Import, error: unknown) {
-  let why = messageOf(error);
-  if (error instanceof Problem && error.field === 'body') why = `${file.name} ${error.message}`;
-  if (why.startsWith('type: is required')) why = t('The file does not say what it lists. Choose that above.');
-  step.value = { is: 'failed', why };
+function fail({ step }: Import, error: unknown) {
+  step.value = { is: 'failed', why: messageOf(error) };
 }
 
 async function watch(one: Import, started: Schemas['Job']) {
   let job = started;
   for (let pause = 100; job.state !== 'done'; pause = Math.min(2 * pause, 2000)) {
-    if (job.state === 'dead') throw new Error(job.error);
+    if (job.state === 'dead') throw problemOf(job);
     one.step.value = { is: 'running', progress: job.progress };
     await new Promise((wake) => setTimeout(wake, pause));
     if (!isShown(one)) return;

@@ -20,10 +20,10 @@ export interface Source {
   /** Names the list, with all that read depends on. */
   key: string;
   read(query: Query): Promise<{ items: Post[]; next?: string; prev?: string; partial?: boolean }>;
-  /** True for a timeline: it is sorted by ID, and read takes until. */
+  /** True for a timeline: it is sorted by ID, its threads are grouped, and read takes until. */
   isTimeline?: boolean;
   /** Shows replies with what they answer. */
-  hasThreads?: boolean;
+  hasContext?: boolean;
   /** Returns the posts that are stored for reading offline. */
   readCopy?(): Promise<Post[]>;
 }
@@ -113,11 +113,13 @@ export class Feed {
   private async read(query: Partial<Query>) {
     const [store, opened] = [expectPosts(), this.opened];
     const { items, next, prev, partial } = await this.source.read({ limit, ...query });
-    const stored: FeedEntry[] = await store(items);
-    const entries = this.source.hasThreads ? await readContext(stored.map(linked)) : stored;
+    const stored = this.link(await store(items));
+    const entries = this.source.hasContext ? await readContext(stored) : stored;
     if (partial) this.hasHoles = true;
     return opened === this.opened ? { entries, next, prev, partial } : undefined;
   }
+
+  private link = (entries: FeedEntry[]) => (this.source.isTimeline ? entries.map(linked) : entries);
 
   private all = () => this.blocks.peek() ?? [];
 
@@ -127,7 +129,7 @@ export class Feed {
   }
 
   hideRepeats() {
-    if (!this.source.hasThreads) return;
+    if (!this.source.hasContext) return;
     const shown = new Set<string>();
     for (const block of this.all()) {
       const entries = block.entries.peek();
@@ -180,7 +182,7 @@ export class Feed {
     if (this.blocks.peek() || entries.length === 0) return;
     this.target = entries.some((e) => e.id === at?.id) ? at : undefined;
     batch(() => {
-      this.show(cut(entries.map(linked)));
+      this.show(cut(this.link(entries)));
       this.isCopy.value = true;
     });
   }
@@ -233,10 +235,10 @@ export class Feed {
 
   /** Takes a post that has just been published. */
   async add(post: Post) {
-    const entries = await holdPosts([post]);
-    if (!this.source.hasThreads) return this.offer(entries);
+    const entries = this.link(await holdPosts([post]));
+    if (!this.source.hasContext) return this.offer(entries);
     // Posts that come during a request for context share the next one.
-    this.arrived.push(...entries.map(linked).filter((e) => !this.arrived.some(({ id }) => id === e.id)));
+    this.arrived.push(...entries.filter((e) => !this.arrived.some(({ id }) => id === e.id)));
     this.arriving = this.arriving.then(async () => {
       const known = [...this.all().flatMap((b) => b.entries.peek() ?? []), ...this.waiting.peek()];
       const fresh = this.unseen(this.arrived.splice(0));

@@ -33,7 +33,7 @@ export function TimelineTabs() {
 
 const home = withCopy({
   key: 'home',
-  hasThreads: true,
+  hasContext: true,
   isTimeline: true,
   read: (query: Query) => api.get('/v1/timelines/home', { ...query, concise: true }),
 });
@@ -79,7 +79,7 @@ export function Public({ scope }: { scope?: string }) {
 export const Mentions = () => (
   <Page title={t('Mentions')} tabs={<TimelineTabs />}>
     <PostFeed
-      source={{ key: 'mentions', isTimeline: true, read: (query) => api.get('/v1/timelines/mentions', query) }}
+      source={{ key: 'mentions', isTimeline: true, hasContext: true, read: (query) => api.get('/v1/timelines/mentions', query) }}
       nothing={t('No mentions yet.')}
     />
   </Page>

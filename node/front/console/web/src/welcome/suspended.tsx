@@ -19,7 +19,7 @@ const Code = () => (
 /** Sends a request with the code that was entered, or else with a passkey if the account needs one. */
 const withFactor = <T,>(who: Credentials, code: string | undefined, request: (body: Credentials) => Promise<T>) =>
   request({ ...who, code }).catch(async (error: unknown) => {
-    if (!(error instanceof Problem && error.message.includes('passkey'))) throw error;
+    if (!(error instanceof Problem && error.detail.includes('passkey'))) throw error;
     return request({ ...who, code: (await passkeyTicket(who)).ticket });
   });
 

@@ -1,3 +1,0 @@
-import{An as e,Bn as t,Br as n,V as r,Vn as i,Y as a}from"./index-wOgZZcq3.js";function o(){let{query:o}=i.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return e(r,{title:n(`Share`),back:`/home`,children:e(`div`,{class:`inline-composer`,children:e(a,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>t(`/home`,{replace:!0})},s)})})}export{o as Share};
