@@ -61,6 +61,7 @@ func (v *leaveVerb) Run(c *console) error {
 	if v.Cancel {
 		return cancelLeave(c, api)
 	}
+	fmt.Fprint(c.err, copiesAtRisk(members))
 	if err := v.confirm(c, "remove node %s from its cluster for good", nameAndID(selfOf(members))); err != nil {
 		return err
 	}
@@ -88,6 +89,16 @@ func (v *leaveVerb) Run(c *console) error {
 		fmt.Fprintf(c.out, "node %s has left\n", c.nameOf(d.Node))
 	}
 	return nil
+}
+
+// copiesAtRisk returns a warning for each member that is down, since a leaving node does not wait for those that own its data already.
+func copiesAtRisk(members []client.Member) (warnings string) {
+	for _, m := range members {
+		if !m.Alive && m.RingState == "active" && m.Weight > 0 {
+			warnings += "Warning: node " + nameAndID(m) + " is down, so some data may be left with a single copy. Start or replace it first.\n"
+		}
+	}
+	return warnings
 }
 
 func cancelLeave(c *console, api *client.Client) error {

@@ -122,3 +122,13 @@ func TestWaitingForLeaveTimesOut(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestLeaveWarnsOfOwnersThatAreDown(t *testing.T) {
+	got := copiesAtRisk([]client.Member{
+		{Name: "up", RingState: "active", Weight: 100, Alive: true}, {Name: "crashed", RingState: "active", Weight: 100},
+		{Name: "forgotten", RingState: "gone", Weight: 100}, {Name: "empty", RingState: "active"},
+	})
+	if strings.Count(got, "Warning") != 1 || !strings.Contains(got, "crashed") {
+		t.Errorf("got %q", got)
+	}
+}
