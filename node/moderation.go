@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"grapevine/node/front/s3"
 	"grapevine/services/content/media"
 	"grapevine/services/content/previews"
 	"grapevine/services/moderation"
@@ -27,15 +26,6 @@ func (n *Node) startModeration(moderators *moderation.Service, pages *previews.S
 	runner.Handlers[schema.LinksChanged], runner.Handlers[schema.VideoUploaded] = pages.VerifyLinks, n.media.Convert
 	runner.Slow = map[schema.TimerKind]timers.Slow{schema.LinksChanged: {Timeout: previews.VerifyTime, AtOnce: 16}, schema.VideoUploaded: {Timeout: media.ConversionTime, AtOnce: 1}}
 	n.parts.add("timers", n.onceSureOfTime(runner.Run))
-}
-
-// publishedObject implements moderation.Service.Object.
-func (n *Node) publishedObject(ctx context.Context, bucket, key string) (found schema.BucketObject, isPublic bool, _ error) {
-	b, err := n.objects.Bucket(ctx, bucket)
-	if found.Owner, found.Bucket = b.Owner, b.Name; err == nil {
-		found.Object, err = n.objects.Get(ctx, b, key)
-	}
-	return found, err == nil && s3.IsPublic(b, found.Object), err
 }
 
 // backupsHolding implements moderation.Service.Backups.

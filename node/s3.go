@@ -7,6 +7,7 @@ import (
 
 	"grapevine/node/config"
 	"grapevine/node/front/s3"
+	"grapevine/services/platform/schema"
 )
 
 // serveS3 serves the object store if an address for it is configured.
@@ -25,4 +26,13 @@ func (m *Machine) serveS3(cfg config.Config) error {
 	var err error
 	m.ready.S3, err = advertised(cfg, cfg.S3, m.s3)
 	return err
+}
+
+// publishedObject implements moderation.Service.Object.
+func (n *Node) publishedObject(ctx context.Context, bucket, key string) (found schema.BucketObject, isPublic bool, _ error) {
+	b, err := n.objects.Bucket(ctx, bucket)
+	if found.Owner, found.Bucket = b.Owner, b.Name; err == nil {
+		found.Object, err = n.objects.Get(ctx, b, key)
+	}
+	return found, err == nil && s3.IsPublic(b, found.Object), err
 }
