@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 )
 
 // layers lists every package; a path that ends in /... stands for a tree. A package imports only
@@ -123,6 +124,8 @@ var boundaries = []boundary{
 		"logs go to the *slog.Logger that was passed in; memberlist alone knows only the old one"},
 	{"grapevine/node/client", []string{"node/ops/loadgen", "node/transfer/sqlreplica", "testnet/...", "cmd/grapevine"}, true,
 		"only code that calls a node over HTTP needs the client; servers take the API's types from node/apitypes"},
+	{"grapevine/node/front/s3", []string{"cmd/grapevine"}, true,
+		"its library is a fifth of the program, which tests of whole nodes should not link; see node.S3Front"},
 	{"grapevine/store/replica", []string{"node", "node/ops/operator", "node/routing", "testnet/internal/bench"}, true,
 		"other packages use store.Rows and store.ChangeLog; node alone builds it, node/routing implements its Router, node/ops/operator shows the state of its copies, and the benchmark prepares the disks of large clusters"},
 	{"grapevine/store/badgerdb", []string{"node", "testnet/..."}, true,

@@ -23,6 +23,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/node/front/s3"
 	"grapevine/testnet/realnode"
 	"grapevine/testnet/testenv"
 )
@@ -64,7 +65,7 @@ func secure(t *testing.T, dir string, more ...func(*config.Config)) config.Ready
 	for _, change := range more {
 		change(&cfg)
 	}
-	return realnode.Start(t, cfg)
+	return realnode.Start(t, cfg, node.WithS3(s3.Front{}))
 }
 
 // trusting returns an HTTP client that trusts one authority.

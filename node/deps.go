@@ -131,6 +131,8 @@ type Deps struct {
 	DialMail func(ctx context.Context, network, address string) (net.Conn, error)
 	// Web fetches the pages that posts link to; nil means over HTTP, if link previews are enabled.
 	Web previews.Web
+	// S3 is required for --s3. Without it, no object is public.
+	S3 S3Front
 }
 
 // faults implements httpapi.Faults.

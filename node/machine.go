@@ -66,9 +66,15 @@ type Machine struct {
 	Metrics prometheus.Gatherers
 }
 
+// Option adds a dependency that this package does not import.
+type Option func(*Deps)
+
+// WithS3 sets Deps.S3.
+func WithS3(front S3Front) Option { return func(d *Deps) { d.S3 = front } }
+
 // New opens the data directory, binds all addresses, and starts a node. The node joins
 // the cluster in the background. Run serves the API.
-func New(ctx context.Context, cfg config.Config, log *slog.Logger) (*Machine, error) {
+func New(ctx context.Context, cfg config.Config, log *slog.Logger, options ...Option) (*Machine, error) {
 	if err := cfg.Verify(); err != nil {
 		return nil, err
 	}
@@ -79,15 +85,18 @@ func New(ctx context.Context, cfg config.Config, log *slog.Logger) (*Machine, er
 		log.Warn(warning)
 	}
 	m := &Machine{log: log}
-	if err := m.open(ctx, cfg, log); err != nil {
+	if err := m.open(ctx, cfg, log, options); err != nil {
 		return nil, errors.Join(err, m.Close())
 	}
 	return m, nil
 }
 
-func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger) error {
+func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger, options []Option) error {
 	metrics := prometheus.NewRegistry()
 	deps := Deps{Block: m.block, CanAccept: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data, RemoteMedia: filepath.Join(cfg.Data, "remote-media")}
+	for _, option := range options {
+		option(&deps)
+	}
 	deps.AccessFile = filepath.Join(cfg.Data, "members-only")
 	deps.ClockFile = filepath.Join(cfg.Data, "clock")
 	deps.RosterFile = filepath.Join(cfg.Data, "roster.json")
@@ -199,6 +208,23 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	}
 	m.keepRecord()
 	return nil
+}
+
+// serveS3 serves the object store if an address for it is configured.
+func (m *Machine) serveS3(cfg config.Config) (err error) {
+	if m.s3 == nil {
+		return nil
+	}
+	if m.deps.S3 == nil {
+		return errors.New("--s3: this program has no S3 server; pass node.WithS3 to node.New")
+	}
+	m.parts.add("S3", until(func(ctx context.Context) {
+		if err := m.deps.S3.Serve(ctx, m.s3, cfg.MaxInFlight, m.objects, m.policy, m.log); err != nil {
+			m.log.Error("the S3 server stopped", "error", err)
+		}
+	}))
+	m.ready.S3, err = advertised(cfg, cfg.S3, m.s3)
+	return err
 }
 
 // answerDNS starts the DNS server if it is configured.

@@ -1,31 +1,26 @@
-//go:build !wasip1
-
 package node
 
 import (
 	"context"
+	"log/slog"
+	"net"
 
-	"grapevine/node/config"
-	"grapevine/node/front/s3"
+	"grapevine/services/integrations/objects"
+	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 )
 
-// serveS3 serves the object store if an address for it is configured.
-func (m *Machine) serveS3(cfg config.Config) error {
-	if m.s3 == nil {
-		return nil
-	}
-	gateway := s3.New(s3.Config{Objects: m.objects, Visitors: m.policy, Log: m.log, MaxConnections: cfg.MaxInFlight})
-	served := until(func(context.Context) {
-		if err := gateway.Serve(m.s3); err != nil {
-			m.log.Error("the S3 server stopped", "error", err)
-		}
-	})
-	m.parts.add("S3", served)
-	m.parts.add("S3", gateway.Close)
-	var err error
-	m.ready.S3, err = advertised(cfg, cfg.S3, m.s3)
-	return err
+// S3Front is implemented by node/front/s3. The main package passes it in, because its library is a
+// fifth of the program, which every test of a whole node would otherwise have to link.
+type S3Front interface {
+	// Serve answers S3 clients until ctx ends.
+	Serve(
+		ctx context.Context, l net.Listener, maxConnections int,
+		objects *objects.Service, visitors *policy.Service, log *slog.Logger,
+	) error
+	// IsPublic reports whether its ACL or its bucket's policy lets anyone read an object.
+	IsPublic(social.Bucket, social.Object) bool
 }
 
 // publishedObject implements moderation.Service.Object.
@@ -34,5 +29,8 @@ func (n *Node) publishedObject(ctx context.Context, bucket, key string) (found s
 	if found.Owner, found.Bucket = b.Owner, b.Name; err == nil {
 		found.Object, err = n.objects.Get(ctx, b, key)
 	}
-	return found, err == nil && s3.IsPublic(b, found.Object), err
+	if err != nil || n.deps.S3 == nil {
+		return found, false, err
+	}
+	return found, n.deps.S3.IsPublic(b, found.Object), nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/config"
+	"grapevine/node/front/s3"
 	"grapevine/node/join"
 	"grapevine/p2p"
 )
@@ -98,7 +99,7 @@ func (v *nodeVerb) Run(c *console) error {
 
 // runNode starts a node, and returns when it has stopped.
 func runNode(ctx context.Context, c *console, cfg config.Config, log *slog.Logger) error {
-	n, err := node.New(ctx, cfg, log)
+	n, err := node.New(ctx, cfg, log, node.WithS3(s3.Front{}))
 	if errors.Is(err, node.ErrLeft) {
 		fmt.Fprintf(c.err, "grapevine: %v\n", err) // exit with 0, or a service manager would restart it forever
 		return nil

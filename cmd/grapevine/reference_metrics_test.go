@@ -20,6 +20,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/config"
+	"grapevine/node/front/s3"
 )
 
 var (
@@ -89,7 +90,7 @@ func registriesOfAllFeatures(t *testing.T) (all prometheus.Gatherers) {
 		} else {
 			cfg.TLSCert, cfg.TLSKey = file, file
 		}
-		m, err := node.New(t.Context(), cfg, slog.New(slog.DiscardHandler))
+		m, err := node.New(t.Context(), cfg, slog.New(slog.DiscardHandler), node.WithS3(s3.Front{}))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -46,9 +46,10 @@ func StartMany(tb testing.TB, n int) []config.Ready {
 }
 
 // Start starts one node and waits until it serves.
-func Start(tb testing.TB, cfg config.Config) config.Ready {
+func Start(tb testing.TB, cfg config.Config, options ...node.Option) config.Ready {
 	tb.Helper()
-	return StartWithLog(tb, cfg, slog.New(slog.DiscardHandler))
+	ready, _ := start(tb, cfg, slog.New(slog.DiscardHandler), options...)
+	return ready
 }
 
 // StartWithLog is like Start, for a test that reads the node's log.
@@ -64,11 +65,11 @@ func StartStoppable(tb testing.TB, cfg config.Config) (ready config.Ready, stop 
 	return start(tb, cfg, slog.New(slog.DiscardHandler))
 }
 
-func start(tb testing.TB, cfg config.Config, log *slog.Logger) (ready config.Ready, stop func()) {
+func start(tb testing.TB, cfg config.Config, log *slog.Logger, more ...node.Option) (ready config.Ready, stop func()) {
 	tb.Helper()
 	served := make(chan config.Ready, 1)
 	cfg.OnReady = func(r config.Ready) { served <- r }
-	m, err := node.New(tb.Context(), cfg, log)
+	m, err := node.New(tb.Context(), cfg, log, more...)
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -219,6 +219,6 @@ func (g *Gateway) wantedACL(ctx fiber.Ctx) (public bool, _ error) {
 }
 
 // IsPublic reports whether its ACL or its bucket's policy lets anyone read an object.
-func IsPublic(b social.Bucket, o social.Object) bool {
+func (Front) IsPublic(b social.Bucket, o social.Object) bool {
 	return o.Public || b.Policy != nil && auth.VerifyPublicBucketPolicy(b.Policy, b.Name, o.Key, nil, nil, auth.GetObjectAction) == nil
 }

@@ -40,6 +40,7 @@ func cluster(t *testing.T, options simnet.Options) (nodes []*node.Node) {
 		n, err := node.Assemble(cfg, node.Deps{
 			Engine: memdb.New(), Blocks: new(blocks.Memory), Transport: host.Transport(), Broadcaster: host.Broadcaster(), Members: host.Members(),
 			Secret: config.Secret{1}, Now: time.Now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
+			S3: s3.Front{},
 		}, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
