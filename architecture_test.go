@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-	"time"
 )
 
 // layers lists every package; a path that ends in /... stands for a tree. A package imports only
@@ -31,6 +30,7 @@ var layers = [][]string{
 // families are groups of packages in one layer that belong together. The first may import
 // the others, and the packages of a tree may import each other.
 var families = [][]string{
+	{"testnet/pgtest", "testnet/testenv"},
 	{"crdt", "crdt/causal", "crdt/hlc"},
 	{"services/social", "services/platform/text"},
 	{"store/replica", "store/replica/internal/..."},

@@ -17,7 +17,7 @@ step() {
 }
 
 # go_test ARGUMENT... is go test, except that an unexpected skip fails.
-go_test() { go test -json "$@" | go run ./.ci/skips; }
+go_test() { go run ./.ci/skips -- "$@"; }
 
 # services_tested alone|on-nodes lists the packages of services by whether their tests start whole nodes.
 services_tested() {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestTheFederationBenchmarkMeasuresANode(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	t.Parallel()
 	c := build(t)
 	report := c.mustRun("bench", "-federation", "-servers", "10", "-n", "1", "-rounds", "1", "-duration", "100ms", "-bin", "GRAPEVINE_PARTITION_BITS=3 "+c.program)

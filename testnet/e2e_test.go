@@ -137,7 +137,7 @@ const strangers = `{"id":"1","author":"ann","text":"Is anybody there?"}
 `
 
 func TestTheTestnetConvergesThroughACrashAndAPartition(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	t.Parallel()
 	c := build(t)
 	c.up()

@@ -38,7 +38,7 @@ type fedifyStory struct {
 type remoteAccount struct{ name, id, uri, address string }
 
 func TestFiveNodesFederateWithFedifyWhileOneIsKilled(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	_, noNode := exec.LookPath("node")
 	if _, err := os.Stat(filepath.Join(fedifyModules, ".package-lock.json")); err != nil || noNode != nil {
 		t.Skip("needs Node.js and Fedify")

@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestOnSeparateHosts(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	t.Parallel()
 	binary := build(t).program
 	t.Run("the status is whole, and a node that is cut off suspects itself", func(t *testing.T) {

@@ -23,7 +23,7 @@ func (c command) runTorture(args ...string) (string, error) {
 }
 
 func TestTortureInjectsFaultsAndChecksAgainstJournal(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	t.Parallel()
 	c := build(t)
 	out, err := c.runTorture("-for", "12s", "-n", "3", "-seed", "2")
@@ -57,7 +57,7 @@ func TestTortureRejectsNonEmptyDirectoryAndUnknownKinds(t *testing.T) {
 }
 
 func TestAnInterruptedTortureLeavesNothingBehind(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	t.Parallel()
 	c := build(t)
 	out := &lines{new: make(chan struct{}, 1)}

@@ -17,7 +17,7 @@ import (
 func TestPhoneImagesAreRotatedUprightAndStrippedOfMetadata(t *testing.T) {
 	testenv.StartsProcesses(t)
 	t.Parallel()
-	ctx, c := t.Context(), client.New("http://"+startNode(t, build(t)).HTTP)
+	ctx, c := t.Context(), client.New("http://"+startNode(t, executable(t)).HTTP)
 	defer c.Close()
 	me, err := c.SignUp(ctx, client.SignUp{Username: "ada", Password: "correct horse"})
 	if err != nil {

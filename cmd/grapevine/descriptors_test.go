@@ -22,7 +22,7 @@ func TestMoreClientsThanFileDescriptorsAreAllServed(t *testing.T) {
 	t.Parallel()
 	const descriptors, clients = 256, 300
 	limited := filepath.Join(t.TempDir(), "limited")
-	if err := os.WriteFile(limited, fmt.Appendf(nil, "#!/bin/sh\nulimit -n %d\nexec %q \"$@\"\n", descriptors, build(t)), 0o600); err != nil {
+	if err := os.WriteFile(limited, fmt.Appendf(nil, "#!/bin/sh\nulimit -n %d\nexec %q \"$@\"\n", descriptors, executable(t)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	addr := startCommand(t, []string{"sh", limited}, "--posts-per-minute", "0").HTTP

@@ -38,7 +38,7 @@ func (s *manualHost) kill(n started) {
 func TestAFirstNodeOnAnEmptyDirectoryStopsServingWhenItsPeersCall(t *testing.T) {
 	s := newManualHost(t)
 	gossip := lostFirstNode(s)
-	n := startNode(t, build(t), "--data", filepath.Join(s.dir, "empty"), "--gossip", gossip, "--partition-bits", "2")
+	n := startNode(t, executable(t), "--data", filepath.Join(s.dir, "empty"), "--gossip", gossip, "--partition-bits", "2")
 	s.until("! curl -sf " + n.URL + "/readyz")
 	for _, command := range []string{"status", "doctor"} {
 		out, err := s.try("grapevine " + command + " --data empty")

@@ -25,16 +25,8 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(cleanupRunner{m}, map[string]func(){"grapevine": main})
-}
-
-// cleanupRunner removes the built program after the tests.
-type cleanupRunner struct{ *testing.M }
-
-func (m cleanupRunner) Run() int {
-	defer os.RemoveAll(programDir)
 	testenv.RaiseParallelism()
-	return m.M.Run()
+	testscript.Main(m, map[string]func(){"grapevine": main})
 }
 
 // TestTheCommandDoesAsItsManualSays runs testdata/script/*.txt, which also serve as a manual by
@@ -53,6 +45,7 @@ func runScripts(t *testing.T, dir string, env ...string) {
 		Setup: func(e *testscript.Env) error {
 			e.Values[processes{}] = map[string]*process{}
 			e.Values[writing{}] = new(writer)
+			e.Values[subtest{}] = e.T()
 			e.Vars = append(e.Vars, env...)
 			if program := os.Getenv("GRAPEVINE_INSTALLED"); program != "" {
 				e.Setenv("PATH", filepath.Dir(program)+string(os.PathListSeparator)+e.Getenv("PATH"))
@@ -62,6 +55,7 @@ func runScripts(t *testing.T, dir string, env ...string) {
 			return err
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
+			"needs":   needs,
 			"start":   start,
 			"halt":    halt,
 			"crash":   crash,
@@ -74,6 +68,16 @@ func runScripts(t *testing.T, dir string, env ...string) {
 			"signup":  signUp,
 		},
 	})
+}
+
+// subtest is the key of a script's testing.TB.
+type subtest struct{}
+
+// needs skips the rest of a script unless it may use these programs: needs PROGRAM….
+func needs(ts *testscript.TestScript, _ bool, args []string) {
+	for _, name := range args {
+		testenv.Program(ts.Value(subtest{}).(testing.TB), name)
+	}
 }
 
 // waitTimeout is the timeout for anything that a script waits for.

@@ -46,7 +46,7 @@ func shellBlocks(t *testing.T, pages ...string) string {
 // node. The guides continue in the shell of the README, whose variables they use. The tests
 // in testnet cover the README's "go run ./testnet".
 func TestTheManualWorksAsWritten(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	t.Parallel()
 	if exec.CommandContext(t.Context(), "bash", "-c", "curl --json '' --version").Run() != nil {
 		t.Skip("needs bash, and curl 7.82 or later")
@@ -66,7 +66,7 @@ func TestTheManualWorksAsWritten(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, "picture.jpg"), picture.Bytes(), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			addr := startNode(t, build(t)).HTTP // before the timeout starts
+			addr := startNode(t, executable(t)).HTTP // before the timeout starts
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()
 			cmd := exec.CommandContext(ctx, "bash", "-e", "-u", "-o", "pipefail", "-x", "-c",

@@ -4,6 +4,7 @@ import (
 	"debug/buildinfo"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,9 +12,12 @@ import (
 )
 
 func TestTheNoticesCoverEverythingInTheBinary(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	t.Parallel()
-	program := build(t)
+	program := filepath.Join(t.TempDir(), "grapevine") // the test binary has more modules
+	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", program).CombinedOutput(); err != nil {
+		t.Fatalf("build: %v: %s", err, out)
+	}
 	generate := exec.CommandContext(t.Context(), "go", "run", "./.ci/notices", program)
 	generate.Dir, generate.Stderr = "../..", os.Stderr
 	out, err := generate.Output()

@@ -56,7 +56,6 @@ type manualHost struct {
 // of using the default address.
 func newManualHost(t *testing.T) *manualHost {
 	t.Helper()
-	testenv.StartsProcesses(t)
 	t.Parallel()
 	testenv.Program(t, "curl")
 	s := &manualHost{t: t, dir: t.TempDir()}

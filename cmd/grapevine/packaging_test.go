@@ -115,7 +115,7 @@ func unitSetting(t *testing.T, name string) (values []string) {
 func TestSystemdRestartsACrashedNodeButNotOneWithInvalidSettings(t *testing.T) {
 	testenv.StartsProcesses(t)
 	t.Parallel()
-	service := slices.Concat([]string{"sh", "-c", `ulimit -c 0 && exec env "$@"`, "sh"}, unitSetting(t, "Environment"), []string{build(t)})
+	service := slices.Concat([]string{"sh", "-c", `ulimit -c 0 && exec env "$@"`, "sh"}, unitSetting(t, "Environment"), []string{executable(t)})
 	restarts := func(ended *os.ProcessState) bool {
 		return !ended.Success() && !slices.Contains(unitSetting(t, "RestartPreventExitStatus"), strconv.Itoa(ended.ExitCode()))
 	}
@@ -134,7 +134,7 @@ func TestSystemdRestartsACrashedNodeButNotOneWithInvalidSettings(t *testing.T) {
 
 func TestSystemdUnitGivesRootsFilesToTheService(t *testing.T) {
 	t.Parallel()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	if os.Geteuid() != 0 || runtime.GOOS != "linux" {
 		t.Skip("needs root on Linux")
 	}

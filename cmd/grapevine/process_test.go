@@ -2,14 +2,12 @@ package main
 
 import (
 	"bufio"
-	"crypto/rand"
 	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -18,21 +16,12 @@ import (
 	"grapevine/testnet/testenv"
 )
 
-// programDir holds the program that the tests share. TestMain removes it.
-var programDir = filepath.Join(os.TempDir(), "grapevine-test-"+rand.Text())
-
-var buildOnce = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("go", "build", "-ldflags=-s -w", "-o", programDir+"/", ".").CombinedOutput()
-})
-
-// build returns the path of the program, built without the race detector.
-func build(t *testing.T) string {
+// executable returns the path of the program. It is this test binary, which TestMain has put on the
+// PATH under the name that makes it run main.
+func executable(t *testing.T) string {
 	t.Helper()
 	testenv.StartsProcesses(t)
-	if out, err := buildOnce(); err != nil {
-		t.Fatalf("build: %v: %s", err, out)
-	}
-	return filepath.Join(programDir, "grapevine")
+	return testenv.Must(exec.LookPath("grapevine"))
 }
 
 // started is a node that a test has started.
@@ -78,7 +67,7 @@ func startCommand(t *testing.T, command []string, flags ...string) started {
 func TestNodeExitsOnDiskFailureAndRecoversOnRestart(t *testing.T) {
 	testenv.StartsProcesses(t)
 	t.Parallel()
-	program := build(t)
+	program := executable(t)
 	n := startNode(t, program, "--posts-per-minute", "0")
 	next := filepath.Join(n.data, "store", "JOURNAL0") // the first is JOURNAL1
 	if err := os.Mkdir(next, 0o700); err != nil {

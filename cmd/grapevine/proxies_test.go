@@ -74,12 +74,12 @@ type front struct {
 }
 
 func TestExampleProxyConfigsServeACluster(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("proxies are started by root")
 	}
-	program := build(t)
+	program := executable(t)
 	outside := []string{"--admin", "127.0.0.1:0", "--trusted-proxies", "127.0.0.1", "--signups-per-minute", "1"}
 	first := startNode(t, program, outside...)
 	all := front{nodes: []started{first}, secret: filepath.Join(first.data, "secret")}

@@ -34,7 +34,7 @@ func TestSystemErrorGetsItsOwnAdvice(t *testing.T) {
 func TestARefusalToStartSaysWhatToDo(t *testing.T) {
 	testenv.StartsProcesses(t)
 	t.Parallel()
-	program := build(t)
+	program := executable(t)
 	for _, c := range []struct{ prepare, flags, do string }{
 		{"touch data", "", "move it away"},
 		{"mkdir data && echo 99 > data/format", "", "run the newer version"},

@@ -13,7 +13,7 @@ import (
 
 func TestExternalGoProgramBuildsAsDocumented(t *testing.T) {
 	t.Parallel()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	page, err := os.ReadFile("../../docs/api.md")
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 // benchRequests measures requests to a node.
@@ -56,9 +57,9 @@ func BenchmarkAccountWith100000Followers(b *testing.B) {
 // BenchmarkFacebookGraph measures suggestions and paths in the ego-Facebook graph, with each edge
 // as a mutual follow.
 func BenchmarkFacebookGraph(b *testing.B) {
-	f, err := os.Open("../../../shared/data/graph-facebook/edges.txt")
+	f, err := os.Open(testenv.Data(b, "graph-facebook/edges.txt"))
 	if err != nil {
-		b.Skip(err)
+		b.Fatal(err)
 	}
 	defer f.Close()
 	var ids []string

@@ -45,11 +45,7 @@ var inboundIgnored = map[string][]string{
 // The samples are those in crates/apub/apub/assets of Lemmy's repository, at 439734dd6. With -v, the test
 // prints what a reader sees of each.
 func TestDocumentsOfOtherSoftwareAreUnderstoodOrIgnoredForAReason(t *testing.T) {
-	testenv.TakesLong(t)
-	dir := cmp.Or(os.Getenv("ACTIVITYPUB_SAMPLES"), "../../../shared/data/activitypub-samples")
-	if _, err := os.Stat(dir); err != nil {
-		t.Skip("set ACTIVITYPUB_SAMPLES to the directory with the samples")
-	}
+	dir := testenv.Data(t, "activitypub-samples")
 	inboundCases(t, scattered, func(w *inboundWorld) {
 		reasons, counts := map[string]string{}, map[string]int{}
 		for reason, names := range inboundIgnored {

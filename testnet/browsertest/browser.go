@@ -54,7 +54,7 @@ func FullChromium(t testing.TB) context.Context {
 
 func startBrowser(t testing.TB, path string, options ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	options = append(options, chromedp.ExecPath(path), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1400, 900),
 		chromedp.NoFirstRun, chromedp.UserDataDir(t.TempDir()), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-sync", true),
 		chromedp.Flag("disable-background-networking", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("ignore-certificate-errors", true),

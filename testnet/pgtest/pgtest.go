@@ -15,15 +15,15 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"grapevine/testnet/testenv"
 )
 
 // Start starts a server that stops when the test ends, and returns a connection to it. It skips the test if
 // PostgreSQL is not installed.
 func Start(t *testing.T) *pgx.Conn {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts PostgreSQL")
-	}
+	testenv.RequireFull(t)
 	programs, err := filepath.Glob("/usr/lib/postgresql/*/bin") // Debian's location
 	if err != nil || len(programs) == 0 {
 		t.Skip("there is no PostgreSQL on this machine")

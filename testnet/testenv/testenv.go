@@ -1,11 +1,10 @@
 // Package testenv decides how much the tests run, and how many at once. A plain `go test` is for
-// everyday use; .ci/release-checks sets LONG_TESTS=1 to run everything.
+// everyday use. .ci/run also sets FULL_TESTS=1, and .ci/release-checks adds LONG_TESTS=1.
 package testenv
 
 import (
 	"flag"
 	"os"
-	"os/exec"
 	"runtime"
 	"runtime/debug"
 	"strconv"
@@ -49,22 +48,10 @@ func TakesLong(t *testing.T) {
 // RelaxGC trades memory for time. TestMain calls it in packages that start many short-lived clusters.
 func RelaxGC() { debug.SetGCPercent(400) }
 
-// StartsProcesses skips a test under -short, which starts no browser or other process.
+// StartsProcesses skips a test under -short. It is for tests that start their own binary, go or sh.
 func StartsProcesses(tb testing.TB) {
 	tb.Helper()
 	if testing.Short() {
 		tb.Skip("starts processes")
 	}
-}
-
-// Program returns the path of a program that a test drives. It skips the test if the program is
-// missing, and under -short.
-func Program(tb testing.TB, name string) string {
-	tb.Helper()
-	StartsProcesses(tb)
-	path, err := exec.LookPath(name)
-	if err != nil {
-		tb.Skipf("%s is not installed; see .ci/test-programs", name)
-	}
-	return path
 }

@@ -35,7 +35,7 @@ const victim = 2
 
 func startBalanced(t *testing.T) *balancedCluster {
 	t.Helper()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	b := &balancedCluster{cluster: startCluster(t, 5, nil), picture: filepath.Join(t.TempDir(), "grey.png")}
 	t.Cleanup(b.close)
 	mux := http.NewServeMux()
@@ -173,7 +173,7 @@ func TestTootWorksWhileANodeDies(t *testing.T) {
 
 func TestMastodonPyWorksWhileANodeDies(t *testing.T) {
 	t.Parallel()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	const python = "/usr/bin/python3" // the one that has Debian's libraries
 	if exec.CommandContext(t.Context(), python, "-c", "import mastodon").Run() != nil {
 		t.Skip("there is no python3-mastodon")

@@ -12,16 +12,15 @@ import (
 	"time"
 
 	"grapevine/node/front/mastodon"
+	"grapevine/testnet/testenv"
 )
 
 // A route that ignores a parameter cannot notice that its value is malformed. So this test gives each parameter of the
 // schema a value that fits no type, and expects an error that names it. What the parameters do is tested by feature.
 func TestEveryParameterOfTheSchemaIsReadOrRefused(t *testing.T) {
 	t.Parallel()
+	testenv.Data(t, schemaFile)
 	ref := must(loadReference())
-	if ref == nil {
-		t.Skipf("%s is missing", schemaFile)
-	}
 	ada := signUp(t, "ada")
 	ids, required := validRequests(t, ada)
 	excused := map[string]bool{}

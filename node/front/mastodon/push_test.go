@@ -153,7 +153,7 @@ func TestWebPush(t *testing.T) {
 				t.Fatalf("the encoding is %s", got)
 			}
 			p.checkSignature(m, vapid)
-			testenv.StartsProcesses(t)
+			testenv.RequireFull(t)
 			if _, err := os.Stat(filepath.Join(eceModules, "http_ece")); err != nil {
 				t.Skip("needs Node.js and http_ece")
 			}

@@ -13,11 +13,13 @@ import (
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"grapevine/testnet/testenv"
 )
 
 // schemaFile is an OpenAPI document of Mastodon's API. It is stored outside the repository, and may
 // be absent.
-const schemaFile = "../../../../shared/data/mastodon-api/schema.json"
+const schemaFile = "mastodon-api/schema.json"
 
 type reference struct {
 	sync.Mutex
@@ -25,9 +27,12 @@ type reference struct {
 	paths, schemas object
 }
 
-// loadReference returns nil if there is no document.
+// loadReference returns nil without FULL_TESTS, or if there is no document.
 var loadReference = sync.OnceValues(func() (*reference, error) {
-	file, err := os.ReadFile(schemaFile)
+	if !testenv.Full() {
+		return nil, nil
+	}
+	file, err := os.ReadFile(testenv.DataPath(schemaFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
@@ -52,9 +57,10 @@ var loadReference = sync.OnceValues(func() (*reference, error) {
 // This test then reports a skip, so that the gap is visible.
 func TestRepliesAreCheckedAgainstMastodonsSchema(t *testing.T) {
 	t.Parallel()
-	if must(loadReference()) == nil {
-		t.Skipf("%s is missing, so no reply is checked against Mastodon's schema", schemaFile)
+	if !testenv.Full() {
+		t.Skip("every test of this package checks more if you set FULL_TESTS=1") // so .ci/skips runs them all again
 	}
+	testenv.Data(t, schemaFile)
 	recorder := &errorRecorder{TB: t}
 	request := httptest.NewRequest("GET", "/api/v1/statuses/1", nil)
 	checkSchema(recorder, request, reply{status: http.StatusOK, body: []byte(`{"id":1}`)})

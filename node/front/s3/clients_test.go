@@ -12,7 +12,7 @@ import (
 // python returns a Python that has boto3.
 func python(t *testing.T) string {
 	t.Helper()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	for _, name := range []string{"python3", "/usr/bin/python3"} {
 		if exec.Command(name, "-c", "import boto3").Run() == nil {
 			return name

@@ -203,7 +203,7 @@ func TestEveryBackupThatCountsRestoresWholeAndUnneededBlocksGo(t *testing.T) {
 }
 
 func TestTheSimulationCatchesTheDeliberateFaults(t *testing.T) {
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), "mutated")
 	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags", "mutation", "-o", program).CombinedOutput(); err != nil {

@@ -129,7 +129,7 @@ func TestExportResumesAndIsNotMixedWithAnother(t *testing.T) {
 // TestAnalyticsToolsReadFolderDirectly runs the tools that are installed.
 func TestAnalyticsToolsReadFolderDirectly(t *testing.T) {
 	t.Parallel()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	dir := t.TempDir()
 	write(t, open(t, dir, Parquet))
 	for name, command := range map[string][]string{

@@ -1,7 +1,6 @@
 package frommastodon_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -43,11 +42,10 @@ type recordedLogins struct {
 
 // withRecorded runs a test with the database and the files of a real Mastodon.
 func withRecorded(t *testing.T, test func(*fixture, recordedLogins)) {
-	testenv.StartsProcesses(t)
-	dir := cmp.Or(os.Getenv("MASTODON_SERVER"), "../../../../shared/data/mastodon-server")
-	tables, err := exec.CommandContext(t.Context(), "python3", dir+"/to_sql.py").Output()
+	dir := testenv.Data(t, "mastodon-server")
+	tables, err := exec.CommandContext(t.Context(), testenv.Program(t, "python3"), dir+"/to_sql.py").Output()
 	if err != nil {
-		t.Skipf("set MASTODON_SERVER to the directory with a real server's data: %v", err)
+		t.Fatal(err)
 	}
 	simulateAt(t, "https://old.test", func(f *fixture) {
 		var logins recordedLogins

@@ -51,7 +51,7 @@ func manualQueryWorks(t *testing.T, to string) {
 
 func TestTheProgramInTheManualFindsTheTables(t *testing.T) {
 	t.Parallel()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	var python string
 	for _, python = range []string{"python3", "/usr/bin/python3"} { // only Debian's Python finds Debian's libraries
 		if exec.CommandContext(t.Context(), python, "-c", "import sqlalchemy").Run() == nil {

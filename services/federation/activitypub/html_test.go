@@ -1,7 +1,6 @@
 package activitypub_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -19,6 +18,7 @@ import (
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/text"
+	"grapevine/testnet/testenv"
 )
 
 var options = activitypub.TextOptions{
@@ -203,10 +203,7 @@ func TestLargeAndDeepSourcesAreCut(t *testing.T) {
 
 func TestNoWordOfRealDocumentsIsLost(t *testing.T) {
 	t.Parallel()
-	dir := cmp.Or(os.Getenv("ACTIVITYPUB_SAMPLES"), "../../../../shared/data/activitypub-samples")
-	if _, err := os.Stat(dir); err != nil {
-		t.Skip("set ACTIVITYPUB_SAMPLES to the directory with the samples")
-	}
+	dir := testenv.Data(t, "activitypub-samples")
 	var visit func(v any, name string)
 	visit = func(v any, name string) {
 		switch v := v.(type) {

@@ -2,7 +2,6 @@ package accountarchive_test
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -15,15 +14,13 @@ import (
 	"grapevine/services/accounts/users"
 	"grapevine/services/social"
 	"grapevine/services/transfer/accountarchive"
+	"grapevine/testnet/testenv"
 )
 
 func TestEveryFileThatARealMastodonExportsIsImported(t *testing.T) {
 	t.Parallel()
-	dir := cmp.Or(os.Getenv("MASTODON_EXPORTS"), "../../../../shared/data/mastodon-server/exports")
-	files, err := os.ReadDir(dir)
-	if err != nil {
-		t.Skip("set MASTODON_EXPORTS to the directory with the files")
-	}
+	dir := testenv.Data(t, "mastodon-server/exports")
+	files := testenv.Must(os.ReadDir(dir))
 	w := newWorld(t)
 	w.Dir, w.at = t.TempDir(), w.at.AddDate(1, 0, 0) // after the export
 	me, friend := w.signUp("a10"), w.signUp("a11")

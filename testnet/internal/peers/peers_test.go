@@ -28,7 +28,7 @@ func TestEtcdAcceptsPutsFromAllClients(t *testing.T) {
 
 func TestPostReachesOnlyItsReadersTimelines(t *testing.T) {
 	t.Parallel()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
 	if _, err := exec.LookPath("redis-server"); err != nil || len(found) == 0 {
 		t.Skip("there is no PostgreSQL or no Redis")

@@ -6,9 +6,7 @@ package segments_test
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
-	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -20,6 +18,7 @@ import (
 
 	"grapevine/services/discovery/search/segments"
 	"grapevine/services/discovery/search/text"
+	"grapevine/testnet/testenv"
 )
 
 // cranfield is the Cranfield collection: documents, questions, and graded relevance
@@ -34,10 +33,7 @@ type cranfield struct {
 // repository.
 func loadCranfield(t *testing.T) cranfield {
 	t.Helper()
-	dir := filepath.Join("..", "..", "..", "..", "..", "shared", "data", "search-cranfield")
-	if _, err := os.Stat(dir); testing.Short() || errors.Is(err, fs.ErrNotExist) {
-		t.Skip("the Cranfield collection is not here, or takes too long")
-	}
+	dir := testenv.Data(t, "search-cranfield")
 	c := cranfield{docs: map[string]string{}}
 	for i, d := range smart(t, filepath.Join(dir, "cran.all.1400")) {
 		c.docs[fmt.Sprintf("%026d", i+1)] = d

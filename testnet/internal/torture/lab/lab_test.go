@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 
 func TestLabConnectivityFollowsLinks(t *testing.T) {
 	t.Parallel()
-	testenv.StartsProcesses(t)
+	testenv.RequireFull(t)
 	cmd, err := Command(t.Context(), "inside", t.TempDir())
 	if err != nil {
 		t.Fatal(err)
