@@ -74,6 +74,7 @@ require (
 	go.uber.org/goleak v1.3.0 // tests: detects leaked goroutines
 	go.yaml.in/yaml/v3 v3.0.5 // the config file, with line numbers in errors, and Mastodon's settings
 	golang.org/x/crypto v0.58.0 // argon2id, bcrypt for imported passwords, and the ACME client
+	golang.org/x/exp v0.0.0-20260718201538-764159d718ef // tests: apidiff compares the public packages with the last release
 	golang.org/x/image v0.47.0 // WebP and thumbnails
 	golang.org/x/net v0.61.0 // HTML parsing and charsets for link previews, IDNA, header validation, connection limits
 	golang.org/x/oauth2 v0.38.0 // single sign-on: the authorization code flow
@@ -185,7 +186,6 @@ require (
 	go.opentelemetry.io/otel v1.44.0 // indirect
 	go.opentelemetry.io/otel/metric v1.44.0 // indirect
 	go.opentelemetry.io/otel/trace v1.44.0 // indirect
-	golang.org/x/exp v0.0.0-20260718201538-764159d718ef // indirect
 	golang.org/x/tools v0.52.0 // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260526163538-3dc84a4a5aaa // indirect
 	gopkg.in/ini.v1 v1.67.3 // indirect

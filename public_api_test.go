@@ -2,7 +2,6 @@ package grapevine_test
 
 import (
 	"errors"
-	"flag"
 	"go/ast"
 	"go/constant"
 	"go/importer"
@@ -19,35 +18,6 @@ import (
 
 // publicPackages are the packages that other programs may import.
 var publicPackages = []string{"node/client", "services/social", "crdt", "crdt/causal", "crdt/hlc", "store/ring"}
-
-// releasedNames lists every name, field and method that a release has exported from them.
-const releasedNames = "testdata/released-names.txt"
-
-var release = flag.Bool("release", false, "add the exported names of the public packages to "+releasedNames)
-
-func TestReleasedNamesStillExist(t *testing.T) {
-	t.Parallel()
-	list, err := os.ReadFile(releasedNames)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tree := newLoader(os.DirFS("."))
-	var current []string
-	for _, dir := range publicPackages {
-		current = append(current, exportedNames(tree.load(t, dir))...)
-	}
-	slices.Sort(current)
-	for name := range strings.FieldsSeq(string(list)) {
-		if _, ok := slices.BinarySearch(current, name); !ok {
-			t.Errorf("%s was released and is gone: keep it, marked as deprecated", name)
-		}
-	}
-	if *release && !t.Failed() {
-		if err := os.WriteFile(releasedNames, []byte(strings.Join(slices.Compact(current), "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
 
 func TestPublicPackagesNameEveryTypeTheyExpose(t *testing.T) {
 	t.Parallel()
@@ -76,20 +46,6 @@ func TestMissingAliasesAreFound(t *testing.T) {
 	if got := missingAliases(tree.load(t, "public")); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-}
-
-// exportedNames returns the exported names of a package, with the fields and methods of its types.
-func exportedNames(pkg *types.Package) (names []string) {
-	for _, obj := range exported(pkg) {
-		name := pkg.Name() + "." + obj.Name()
-		names = append(names, name)
-		if _, ok := obj.(*types.TypeName); ok {
-			for _, m := range members(obj.Type()) {
-				names = append(names, name+"."+m.Name())
-			}
-		}
-	}
-	return names
 }
 
 // missingAliases returns the types of this module that a package exposes without having a name for
@@ -190,13 +146,16 @@ func exported(pkg *types.Package) (all []types.Object) {
 }
 
 // loader type-checks the declarations of this module's packages. To be fast, it leaves other
-// imports unresolved, except iter, whose type arguments can expose types of this module.
+// modules unresolved.
 type loader struct {
 	tree     fs.FS
 	packages map[string]*types.Package
+	standard types.Importer
 }
 
-func newLoader(tree fs.FS) loader { return loader{tree, map[string]*types.Package{}} }
+func newLoader(tree fs.FS) loader {
+	return loader{tree, map[string]*types.Package{}, importer.Default()}
+}
 
 func (l loader) load(t *testing.T, dir string) *types.Package {
 	t.Helper()
@@ -215,8 +174,8 @@ func (l loader) Import(path string) (pkg *types.Package, err error) {
 		return l.packages[path], nil
 	case ours:
 		pkg, err = l.check(dir)
-	case path == "iter":
-		pkg, err = importer.Default().Import(path)
+	case !strings.Contains(path, "."):
+		pkg, err = l.standard.Import(path)
 	default:
 		err = errors.ErrUnsupported
 	}
