@@ -3,7 +3,6 @@ package feeds_test
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/config"
+	"grapevine/p2p/simnet"
 	"grapevine/services/content/posts"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -76,43 +76,70 @@ func (c *oldCommunity) put(keys ...store.Key) {
 	}
 }
 
-func (c *oldCommunity) newAccount(name string, fields ...store.FieldValue) string {
+func (c *oldCommunity) newAccount(slot int, name string, fields ...store.FieldValue) string {
 	c.at = c.at.Add(time.Second)
-	u := social.User{ID: social.DerivedID(uint16(len(c.rows)*97), c.at, name), Username: name}
+	u := social.User{ID: social.DerivedID(uint16(slot), c.at, name), Username: name}
 	c.rows = append(c.rows, store.Mutation{Key: schema.User(u.ID), Op: store.Put, Value: schema.EncodeUser(u), Fields: fields})
 	return u.ID
 }
 
-// placed returns a new account on node 1. Rows of other nodes are prefetched, so random places would make runs differ fourfold.
-func (c *oldCommunity) placed(name string) *simcluster.Account {
-	who := c.SignUpOwnedBy(1, "x"+name)
-	c.Expect(http.StatusOK, 0, who, "PATCH", "/v1/users/me", map[string]string{"username": name}, nil)
+// member returns a new account that is logged in. A sign-up would choose a random slot, and what a page
+// prefetches depends on which accounts share a node or a slot.
+func (c *oldCommunity) member(slot int, name string) *simcluster.Account {
+	const password = "a long password"
+	const hash = "$argon2id$v=19$m=8,t=1,p=1$AAAAAAAAAAAAAAAAAAAAAA$4WalPm5VXlH+GxroniKFrmC8yhj6yz4ZKqALUY4dvFY"
+	id := c.newAccount(slot, name)
+	simcluster.PutRows(c.T, c.Nodes[1].Node, append(c.rows,
+		store.Mutation{Key: schema.Name(name), Op: store.Put, Value: []byte(id)},
+		store.Mutation{Key: schema.Credential(id), Op: store.Put, Value: schema.EncodeCredential(name, hash)}))
+	c.rows = nil
+	who, status := c.LogIn(0, name, password)
+	if who.ID != id {
+		c.T.Fatalf("%s cannot log in: status %d", name, status)
+	}
 	return who
 }
 
+// The sizes of the communities that are compared. Some requests read a whole list up to a limit, of at most
+// 1,000 rows, so both are beyond that.
+const usualSize, largeSize = 1200, 2400
+
+// fanSlot returns an odd slot, which no member has. The first and the last fans have the same ones at both sizes.
+func fanSlot(i int) int { return i%200*326 + 1 }
+
 // fill has ada answer cat, cat write to ada and to followers, and dan repost. bob follows ada and dan, and mutes dan.
 func (c *oldCommunity) fill(n int) {
-	c.ada, c.bob, c.cat, c.dan, c.staff = c.placed("ada"), c.placed("bob"), c.placed("cat"), c.placed("dan"), c.placed("eve")
+	c.ada, c.bob, c.cat = c.member(0x1000, "ada"), c.member(0x3000, "bob"), c.member(0x5000, "cat")
+	c.dan, c.staff = c.member(0x7000, "dan"), c.member(0x9000, "eve")
 	c.Succeeds(c.Operator().SetRole(c.T.Context(), c.staff.ID, social.RoleAdmin))
 	c.put(schema.Following(c.bob.ID, c.ada.ID), schema.Following(c.ada.ID, c.bob.ID), schema.Following(c.bob.ID, c.dan.ID), schema.Mute(c.bob.ID, c.dan.ID))
-	c.newAccount("needle", schema.Flag(schema.FieldSilenced, true))
+	c.newAccount(0xb000, "needle", schema.Flag(schema.FieldSilenced, true))
 	c.add(c.ada, social.Post{Text: "needle #rare", Media: []social.Media{{ID: c.ada.ID, Type: "image/png"}}})
 	c.add(c.ada, social.Post{Text: "to bob", ReplyTo: c.add(c.bob, social.Post{Text: "hello"}), ReplyToAuthor: c.bob.ID})
 	c.add(c.dan, social.Post{Text: "needle", Visibility: social.Unlisted})
 	c.add(c.cat, social.Post{Text: "secret", Visibility: social.Direct, Mentions: []string{c.bob.ID}})
 	c.popular = c.add(c.cat, social.Post{Text: "needle", Visibility: social.Unlisted, Poll: &social.Poll{Options: make([]social.PollOption, 2), EndsAt: time.Now().Add(time.Hour)}})
+	var likes []store.Key
 	for i := range n {
-		fan, reply := c.newAccount(fmt.Sprint("fan", i)), c.add(c.ada, social.Post{Text: "yes", ReplyTo: c.popular, ReplyToAuthor: c.cat.ID})
+		fan := c.newAccount(fanSlot(i), fmt.Sprint("fan", i))
+		reply := c.add(c.ada, social.Post{Text: "yes", ReplyTo: c.popular, ReplyToAuthor: c.cat.ID})
 		c.add(c.cat, social.Post{Text: "no", Visibility: social.Direct, Mentions: []string{c.ada.ID}})
 		c.add(c.dan, social.Post{RepostOf: reply})
-		c.put(schema.Following(fan, c.ada.ID), schema.Following(c.cat.ID, fan), schema.Liked(fan, c.popular), schema.Liked(c.bob.ID, reply))
+		c.put(schema.Following(fan, c.ada.ID), schema.Following(c.cat.ID, fan), schema.Liked(fan, c.popular))
+		likes = append(likes, schema.Liked(c.bob.ID, reply))
 		c.rows = append(c.rows, store.Mutation{Key: schema.Vote(c.popular, fan), Op: store.Put, Value: schema.Ballot([]byte{1}, "")})
 	}
+	earlier := n - 2*social.DefaultPage
+	c.put(likes[:earlier]...)
 	c.put(schema.Following(c.cat.ID, c.staff.ID), schema.Following(c.staff.ID, c.cat.ID))
 	for _, isPost := range []bool{true, false} { // a like of a missing post would be removed
 		simcluster.PutRows(c.T, c.Nodes[1].Node, slices.DeleteFunc(slices.Clone(c.rows), func(m store.Mutation) bool {
 			return isPost != (m.Key.Family == schema.FamilyPost || m.Key.Family == schema.FamilyUser)
 		}))
+	}
+	for _, k := range likes[earlier:] { // likes of the same moment are listed in a random order
+		time.Sleep(time.Millisecond)
+		simcluster.PutRows(c.T, c.Nodes[1].Node, []store.Mutation{schema.Quietly(store.Mutation{Key: k, Op: store.Put})})
 	}
 	c.Expect(http.StatusOK, 0, c.ada, "POST", "/api/v1/featured_tags", map[string]string{"name": "rare"}, nil)
 	time.Sleep(3 * time.Minute) // for fan-out, its review, and the sweeps
@@ -162,8 +189,14 @@ func rowsRead(t *testing.T, n, version int) map[string]int64 {
 		}
 		c.Run(func() {
 			c.fill(n)
+			// Without delays no time passes during a request, so no read is hedged and no periodic work is counted.
+			c.Net.SetAll(simnet.Conditions{})
+			synctest.Wait()
 			rows.Store(0)
-			c.read(n, func(path string) { byPath[path] = rows.Swap(0) })
+			c.read(n, func(path string) {
+				synctest.Wait()
+				byPath[path] = rows.Swap(0)
+			})
 		})
 	})
 	return byPath
@@ -171,18 +204,11 @@ func rowsRead(t *testing.T, n, version int) map[string]int64 {
 
 func TestAPageOrACountCostsTheSameHoweverMuchIsLeftOut(t *testing.T) {
 	t.Parallel()
-	const usual, large, background = 200, 4000, 50
-	few, many := rowsRead(t, usual, schema.Version), rowsRead(t, large, schema.Version)
-	// A request now and then reads a few hundred rows more. Growth with the size shows in every run.
-	for run, latest := 1, many; ; run++ {
-		maps.DeleteFunc(many, func(path string, _ int64) bool { return latest[path] <= 3*few[path]+background })
-		if len(many) == 0 || run == 4 {
-			break
-		}
-		latest = rowsRead(t, large, schema.Version)
-	}
+	few, many := rowsRead(t, usualSize, schema.Version), rowsRead(t, largeSize, schema.Version)
 	for path, rows := range many {
-		t.Errorf("%s reads %d rows behind %d others, and %d behind %d", path, few[path], usual, rows, large)
+		if rows != few[path] {
+			t.Errorf("%s reads %d rows behind %d others, and %d behind %d", path, few[path], usualSize, rows, largeSize)
+		}
 	}
 }
 
