@@ -505,6 +505,9 @@ func (n *Node) Cache() *memo.Cache { return n.cache }
 // Store returns the node's part of the replicated store.
 func (n *Node) Store() *replica.Store { return n.store }
 
+// Fanout returns the worker that derives the consequences of writes.
+func (n *Node) Fanout() *fanout.Worker { return n.fanout }
+
 // Files returns the service that reads and writes files.
 func (n *Node) Files() *files.Service { return n.files }
 

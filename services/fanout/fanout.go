@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -141,6 +142,7 @@ type Worker struct {
 	lanes           sync.WaitGroup // goroutines of lanes and of the review, which Run waits for
 	unsaved         bool           // the cursor could not be saved last time
 	pace            pace
+	reviewed        atomic.Uint64 // the position in the log up to which the review is done
 
 	mu           sync.Mutex
 	backlog      *backlog
@@ -271,6 +273,10 @@ func (w *Worker) Pending() float64 {
 	}
 	return left
 }
+
+// Idle reports whether every change in the log is derived and reviewed, so that the worker writes
+// nothing until the log grows.
+func (w *Worker) Idle() bool { return w.Pending() == 0 && w.reviewed.Load() >= w.cfg.Log.Last() }
 
 // noCursor stands for a cursor that was never saved. The log is kept only for consumers
 // with a saved cursor, even if that is 0.

@@ -64,6 +64,7 @@ func (r *review) run(ctx context.Context) {
 		}
 		if r.readFor(ctx, reviewInterval, urgent); ctx.Err() == nil {
 			r.reviewDue(ctx)
+			r.worker.reviewed.Store(r.cursor())
 			r.save(ctx)
 		}
 	}

@@ -83,6 +83,20 @@ func TestReverseRowWithoutSourceIsRemoved(t *testing.T) {
 	})
 }
 
+func TestAWorkerIsIdleOnlyAfterItsReview(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		worker := w.start(newLog(w), true, nil)
+		w.follow(w.signUp("ann"), w.signUp("bob"))
+		time.Sleep(2 * time.Second)
+		if worker.Pending() > 0 || worker.Idle() {
+			w.t.Errorf("before the review: %v changes are pending, idle %t", worker.Pending(), worker.Idle())
+		}
+		if w.waitForReview(); !worker.Idle() {
+			w.t.Error("it is not idle after the review")
+		}
+	})
+}
+
 func TestReverseRowRemovedByEarlierActionIsRestored(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)

@@ -14,6 +14,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/services/fanout/rules"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -101,8 +102,12 @@ func (w *world) followChanges(n int) {
 }
 
 // judgeFollower compares the follower's objects with those that a new reader gets from another
-// node.
+// node. They read one after the other, so fan-out must have nothing left to write.
 func (w *world) judgeFollower() {
+	if f := w.awaitFanout(); f != nil {
+		w.trace.fail(f.invariant, "after %v without faults: %s", fanoutTime, f.detail)
+		return
+	}
 	var up []int
 	for _, p := range w.peers {
 		if p.up() {
@@ -110,8 +115,7 @@ func (w *world) judgeFollower() {
 		}
 	}
 	whole := newFollower(w)
-	readBoth := func() bool { return w.follower.read(up[0], settleTime) && whole.read(up[len(up)-1], settleTime) }
-	if !readBoth() || w.follower.difference(whole) != "" && !readBoth() { // postponed fan-out may write between the two reads
+	if !w.follower.read(up[0], settleTime) || !whole.read(up[len(up)-1], settleTime) {
 		w.trace.fail(ChangesDelivered, "a reader of changes never had everything")
 		return
 	}
@@ -123,6 +127,28 @@ func (w *world) judgeFollower() {
 	default:
 		w.trace.fail(ChangesDelivered, "of what a reader of changes has, %s", odd)
 	}
+}
+
+// fanoutTime is the time within which fan-out must end, even if it waits for a row that was lost.
+const fanoutTime = rules.MaxPostponement + propagationTime
+
+// awaitFanout waits until fan-out has ended. It returns the reason if it has not within fanoutTime.
+func (w *world) awaitFanout() *fault {
+	for deadline := time.Now().Add(fanoutTime); ; time.Sleep(settlePoll) {
+		if f := w.unfinishedFanout(); f == nil || time.Now().After(deadline) {
+			return f
+		}
+	}
+}
+
+// unfinishedFanout finds a node whose fan-out has work, or will get some with a write that it lacks.
+func (w *world) unfinishedFanout() *fault {
+	for _, p := range w.peers {
+		if n, _ := p.running(); n != nil && !n.Fanout().Idle() {
+			return &fault{LogsEmpty, fmt.Sprintf("%s has changes left to derive or review", p.id)}
+		}
+	}
+	return w.unequalOwners()
 }
 
 // hasRowsOfLostWrites reports whether a settled cluster has a birth or a field that no version vector
