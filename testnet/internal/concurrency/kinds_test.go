@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -229,6 +230,8 @@ const (
 	mostRequests = 25
 	// firstNumber keeps $n apart from the numbers of those copies.
 	firstNumber = 50_000
+	// rulesAge is how long a node that does not own the community's rules may apply the old ones.
+	rulesAge = time.Second
 )
 
 func (l limit) raced() []string { return l.send.all() }
@@ -238,7 +241,6 @@ func (l limit) run(c *cluster) {
 	for i, request := range l.raced() {
 		c.play("limit: "+request, func(s *scene) {
 			if s.things = things; i == 0 {
-				s.given(l.given...)
 				l.fill(s, request)
 			}
 			l.play(s, request)
@@ -247,15 +249,20 @@ func (l limit) run(c *cluster) {
 }
 
 func (l limit) fill(s *scene, request string) {
-	for range 10 * l.most { // the first may add nothing, until the node has read a new rule
-		s.given(request)
-		if l.most > mostRequests || len(l.items(s)) >= l.most-room {
-			break
-		}
+	if len(l.given) > 0 {
+		s.given(l.given...)
+		time.Sleep(rulesAge)
 	}
 	items := l.items(s)
-	if len(items) == 0 {
-		s.fail("it adds no row like %s", l.rows)
+	for range l.most {
+		before := len(items)
+		s.given(request)
+		if items = l.items(s); len(items) <= before {
+			s.fail("it adds no row like %s", l.rows)
+		}
+		if l.most > mostRequests || len(items) >= l.most-room {
+			break
+		}
 	}
 	var copies []store.Mutation
 	for n := len(items); n < l.most-room; n++ {
