@@ -247,7 +247,7 @@ func TestRepliesThatNativeAppsCannotDecodeAreReported(t *testing.T) {
 func checkNativeModels(t testing.TB, r *http.Request, got reply) {
 	t.Helper()
 	kind := nativeReplies()[mastodon.PatternOf(r)]
-	if kind == "" || got.status >= 300 || kind == "Attachment" && got.status != http.StatusOK { // as on Mastodon, a file that is being processed has no URL
+	if kind == "" || got.status >= 300 {
 		return
 	}
 	var body any
@@ -256,6 +256,10 @@ func checkNativeModels(t testing.TB, r *http.Request, got reply) {
 	err := decoder.Decode(&body)
 	if o, ok := body.(object); ok && o["scheduled_at"] != nil { // POST /api/v1/statuses has two kinds of reply
 		kind = "Scheduled"
+	}
+	isProcessing := got.status == http.StatusAccepted || got.status == http.StatusPartialContent
+	if o, ok := body.(object); ok && kind == "Attachment" && isProcessing && o["url"] == nil {
+		o["url"] = "https://example.org/later" // as on Mastodon, only this member is missing until then
 	}
 	if err == nil {
 		err = decodes(kind, body)
