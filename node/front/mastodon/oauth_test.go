@@ -266,6 +266,10 @@ func TestOnlyALoginTokenReplacesThePasswordOnTheConsentPage(t *testing.T) {
 	ada, c := signUp(t, "ada"), registerClient(t)
 	login := ada.try("POST", "/v1/sessions", object{"username": ada.name, "password": password}).at("token")
 	page := c.consentPage(callback).is(200)
+	readsLogin := func(r reply) bool { return strings.Contains(string(r.body), "localStorage.getItem") }
+	if !readsLogin(page) {
+		t.Errorf("the page does not read the login: %s", page.body)
+	}
 	code := redirected(c.submit(page, "login_token", login)).Get("code")
 	granted := c.send("/oauth/token", "grant_type", "authorization_code", "code", code, "redirect_uri", callback, "code_verifier", verifier)
 	owl := c.withToken(granted.has("scope", "read write:statuses"))
@@ -273,7 +277,8 @@ func TestOnlyALoginTokenReplacesThePasswordOnTheConsentPage(t *testing.T) {
 
 	asksForPassword := func(what string, r reply) {
 		t.Helper()
-		if body := string(r.body); r.status != 401 || !strings.Contains(body, `type="password"`) || strings.Contains(body, "getItem('token')") || strings.Contains(body, login) {
+		body := string(r.body)
+		if r.status != 401 || !strings.Contains(body, `type="password"`) || readsLogin(r) || strings.Contains(body, login) {
 			t.Errorf("%s: %d %s", what, r.status, body)
 		}
 	}
@@ -285,7 +290,7 @@ func TestOnlyALoginTokenReplacesThePasswordOnTheConsentPage(t *testing.T) {
 	c.try("POST", "/oauth/authorize", filledIn(page, "login_token", login), "Origin", "https://other.example").is(403)
 
 	forced := c.try("GET", "/oauth/authorize?"+filledIn(page, "force_login", "true").Encode(), nil).is(200)
-	if strings.Contains(string(forced.body), "getItem('token')") {
+	if readsLogin(forced) {
 		t.Errorf("with force_login, the page reads the login: %s", forced.body)
 	}
 	asksForPassword("force_login", c.submit(forced, "login_token", login))
