@@ -34,7 +34,7 @@ func serve(t *testing.T, change func(*Config)) (*client.Client, *fakeBackend) {
 	return c, w
 }
 
-func TestTheClientSpeaksEveryRoute(t *testing.T) {
+func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 	t.Parallel()
 	c, w := serve(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
 	ctx, pageReq := t.Context(), social.PageRequest{Limit: 3, Cursor: "a b"}

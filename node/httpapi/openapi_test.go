@@ -24,7 +24,7 @@ import (
 	"grapevine/services/social"
 )
 
-var update = flag.Bool("update", false, "write openapi.json")
+var update = flag.Bool("update", false, "write openapi.json and "+clientRoutesFile)
 
 func TestTheCommittedOpenAPIDocumentIsCurrent(t *testing.T) {
 	t.Parallel()
