@@ -17,14 +17,15 @@ import (
 	"grapevine/testnet/testenv"
 )
 
+// lastRelease is the commit with which the public packages are compared.
+const lastRelease = "8d914d9f"
+
 func TestProgramsWrittenForTheLastReleaseStillCompile(t *testing.T) {
 	t.Parallel()
 	git := testenv.Program(t, "git")
-	releases := strings.Fields(string(testenv.Must(os.ReadFile(".ci/releases"))))
-	last := releases[len(releases)-1]
-	archive, err := exec.CommandContext(t.Context(), git, "archive", "--format=zip", "-0", last).Output()
+	archive, err := exec.CommandContext(t.Context(), git, "archive", "--format=zip", "-0", lastRelease).Output()
 	if err != nil {
-		t.Skipf("this clone lacks the release %s (%v); run git fetch --unshallow", last, err)
+		t.Skipf("this clone lacks the release %s (%v); run git fetch --unshallow", lastRelease, err)
 	}
 	released := newLoader(testenv.Must(zip.NewReader(bytes.NewReader(archive), int64(len(archive)))))
 	current := newLoader(os.DirFS("."))
