@@ -19,8 +19,12 @@ import (
 // build would misread or ignore: in the engine's keys, in the values, or by a new kind of row, field or
 // setting. A directory without a number has format 1. Format 2 adds the engine's journals, format 3
 // packed keys in the logs, format 4 the keyring and encrypted second factors, and format 5 fields and a
-// setting that restrict access. Data written in earlier formats is read without conversion.
+// setting that restrict access. Format 6 has the features that schema declares for it.
+// Data written in earlier formats is read without conversion.
 const DataFormat = schema.Version
+
+// keyringFormat is the first data format with a keyringFile.
+const keyringFormat = 4
 
 // formatFile is the name of the file that holds the format number.
 const formatFile = "format"
@@ -51,17 +55,26 @@ func readFormat(dir string) (int, error) {
 	return format, nil
 }
 
-// startingVersion returns the cluster version of a directory with the given format, and records it. One without data
-// belongs to no cluster yet, so it must not bring a version along.
-func startingVersion(cfg config.Config, format int) (int, error) {
-	version := max(format, schema.PreviousVersion)
+// prepareFormat records the format that a directory needs before anything in it is opened, and returns it. One
+// without data belongs to no cluster yet, so it must not bring a version along.
+func prepareFormat(cfg config.Config, format int) (int, error) {
+	needed := max(format, keyringFormat)
 	if _, err := os.Stat(cfg.StoreDir()); errors.Is(err, fs.ErrNotExist) {
-		version = schema.PreviousVersion
+		needed = schema.PreviousVersion
 	}
-	if version == format {
-		return version, nil
+	if needed == format {
+		return format, nil
 	}
-	return version, writeFormat(cfg.Data, version)
+	return needed, writeFormat(cfg.Data, needed)
+}
+
+// startingVersion returns the cluster version of a directory with the given format, and records it. This build holds
+// back nothing that the previous release knows, so that release's version is the lowest.
+func startingVersion(dir string, format int) (int, error) {
+	if format >= schema.PreviousVersion {
+		return format, nil
+	}
+	return schema.PreviousVersion, writeFormat(dir, schema.PreviousVersion)
 }
 
 func writeFormat(dir string, format int) error {

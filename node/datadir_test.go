@@ -31,9 +31,16 @@ func TestAStartRaisesTheFormatOnlyToThatOfThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	const previous = schema.PreviousVersion
 	for _, c := range []struct {
-		hasData      bool
-		format, want int
-	}{{true, 1, previous}, {true, previous, previous}, {true, DataFormat, DataFormat}, {false, 1, previous}, {false, DataFormat, previous}} {
+		hasData                bool
+		format, prepared, want int
+	}{
+		{true, 1, keyringFormat, previous},
+		{true, keyringFormat, keyringFormat, previous},
+		{true, previous, previous, previous},
+		{true, DataFormat, DataFormat, DataFormat},
+		{false, 1, previous, previous},
+		{false, DataFormat, previous, previous},
+	} {
 		cfg := config.Default(t.TempDir())
 		if c.hasData {
 			os.Mkdir(cfg.StoreDir(), 0o700)
@@ -42,7 +49,11 @@ func TestAStartRaisesTheFormatOnlyToThatOfThePreviousRelease(t *testing.T) {
 			writeFormat(cfg.Data, c.format)
 		}
 		before, _ := readFormat(cfg.Data)
-		version, err := startingVersion(cfg, before)
+		prepared, err := prepareFormat(cfg, before)
+		if stored, _ := readFormat(cfg.Data); err != nil || prepared != c.prepared || stored != c.prepared {
+			t.Errorf("%+v: before the node meets its cluster, it has format %d and stores %d: %v", c, prepared, stored, err)
+		}
+		version, err := startingVersion(cfg.Data, prepared)
 		if after, _ := readFormat(cfg.Data); err != nil || before != c.format || version != c.want || after != c.want {
 			t.Errorf("%+v: format %d became %d, with version %d: %v", c, before, after, version, err)
 		}

@@ -6,9 +6,6 @@ package node
 
 import "grapevine/node/config"
 
-// keyringFormat is the first data format with a keyringFile.
-const keyringFormat = 4
-
 // hadOtherSecret reports whether the file that the node last started with has another secret than the given one.
 func hadOtherSecret(cfg config.Config, given config.Secret) bool {
 	record, err := ReadRecord(cfg.Data)

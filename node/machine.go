@@ -131,7 +131,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	if deps.Founding, err = openFounding(cfg); err != nil {
 		return err
 	}
-	if deps.Version, err = startingVersion(cfg, format); err != nil {
+	if format, err = prepareFormat(cfg, format); err != nil {
 		return err
 	}
 	deps.SaveVersion = func(version int) error {
@@ -174,6 +174,10 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 		deps.RenewCertificate = m.certs.Renew
 	}
 	if err := m.openNetwork(ctx, cfg, deps.Keeper, log, metrics); err != nil {
+		return err
+	}
+	// Not before the node has met its cluster: if that is too old, the directory must still be able to run in it.
+	if deps.Version, err = startingVersion(cfg.Data, format); err != nil {
 		return err
 	}
 	if deps.Version == DataFormat {

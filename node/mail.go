@@ -13,7 +13,7 @@ import (
 func (n *Node) startMail(resets func(ctx context.Context, username, address string) ([]social.MailMessage, error)) (err error) {
 	cfg := mail.Config{
 		PasswordFile: n.cfg.SMTPPasswordFile, Templates: n.cfg.MailTemplates, PublicURL: n.cfg.PublicURL,
-		Dial: n.deps.DialMail, Version: n.version, Secrets: n.secrets, Jobs: n.jobs, Resets: resets, Now: n.deps.Now, Log: n.log,
+		Dial: n.deps.DialMail, Secrets: n.secrets, Jobs: n.jobs, Resets: resets, Now: n.deps.Now, Log: n.log,
 	}
 	if n.mail, err = mail.New(cfg); err == nil {
 		err = n.settings.Watch(func(e *settings.Effective) error {

@@ -18,7 +18,7 @@ const otherClusterAdvice = "to join, start the node with an empty --data and wit
 // openSettings must precede openStore.
 func (n *Node) openSettings() {
 	n.settings = settings.New(settings.Config{
-		Node: n.cfg, Saved: n.deps.Settings, Save: n.deps.SaveSettings, Secrets: n.secrets, Version: n.version,
+		Node: n.cfg, Saved: n.deps.Settings, Save: n.deps.SaveSettings, Secrets: n.secrets,
 		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now,
 	})
 }

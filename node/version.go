@@ -40,7 +40,7 @@ func Version() string {
 // trackVersion must precede openStore.
 func (n *Node) trackVersion(metrics prometheus.Registerer) {
 	n.upgrade = upgrade.New(upgrade.Config{
-		Transport: n.deps.Transport, Members: n.deps.Members, View: func() *ring.View { return n.store.RingView() },
+		Transport: n.deps.Transport, Members: n.deps.Members, Ring: func() *ring.Ring { return n.store.Ring() },
 		Version: cmp.Or(n.deps.Version, schema.Version), Save: n.deps.SaveVersion, Hold: n.cfg.HoldUpgrade, IsIndexing: n.isIndexing, Log: n.log,
 	})
 	n.version = n.upgrade.Version
@@ -51,6 +51,10 @@ func (n *Node) trackVersion(metrics prometheus.Registerer) {
 
 // isIndexing may be called by a peer before the store is open.
 func (n *Node) isIndexing() bool { return !n.hasStore.Load() || !n.store.HasIndexes() }
+
+func (n *Node) allHaveIndexes() bool {
+	return n.version.Enables(schema.StoredIndexes) && n.upgrade.AreIndexesBuilt()
+}
 
 // sweep runs a task on the rows of earlier releases.
 func (n *Node) sweep(task sweep.Task) {

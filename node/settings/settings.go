@@ -20,7 +20,6 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/p2p"
-	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -37,7 +36,6 @@ type Config struct {
 	// Save makes the settings durable.
 	Save      func(config.Stored) error
 	Secrets   *secrets.Keyring
-	Version   schema.ClusterVersion
 	Transport p2p.Transport
 	Members   p2p.Members
 	Now       func() time.Time
@@ -184,9 +182,6 @@ func (s *Store) Stored() config.Stored {
 func (s *Store) Change(ctx context.Context, patch apitypes.ClusterSettingsPatch) (apitypes.ClusterSettings, error) {
 	if s.Stored().Cluster == "" {
 		return apitypes.ClusterSettings{}, store.ErrUnavailable
-	}
-	if !s.cfg.Version.Enables(schema.ClusterSettings) {
-		return apitypes.ClusterSettings{}, social.ErrUpgrading
 	}
 	s.Sync(ctx) // so that the change is checked against the latest values, and follows them whatever the clocks say
 	if err := s.change(patch.Values); err != nil {

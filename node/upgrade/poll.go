@@ -9,6 +9,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
+	"grapevine/store"
 	"grapevine/store/ring"
 )
 
@@ -58,13 +59,15 @@ type answers struct {
 	version           int      // the highest
 	missing           []string // the nodes that are not known to support schema.Version
 	holding, indexing []string
+	coversRing        bool // an owner of every partition has answered
 }
 
 // poll asks every node that runs or stores data, this one included. A storage node that is down counts as missing,
 // whatever it ran before: it may be on its way back to the previous release.
 func (t *Tracker) poll(ctx context.Context) (a answers) {
 	var nodes []p2p.NodeID
-	for _, m := range t.cfg.View().Members() {
+	placement := t.cfg.Ring()
+	for _, m := range placement.View().Members() {
 		if m.State != ring.Gone {
 			nodes = append(nodes, m.Node)
 		}
@@ -84,7 +87,9 @@ func (t *Tracker) poll(ctx context.Context) (a answers) {
 		}
 	}
 	asking.Wait()
+	answered := map[p2p.NodeID]bool{}
 	for i, s := range states {
+		answered[nodes[i]] = s != state{}
 		if a.version = max(a.version, s.Version); s.Target < schema.Version {
 			a.missing = append(a.missing, string(nodes[i]))
 		}
@@ -95,5 +100,15 @@ func (t *Tracker) poll(ctx context.Context) (a answers) {
 			a.holding = append(a.holding, string(nodes[i]))
 		}
 	}
+	a.coversRing = ownEveryPartition(answered, placement)
 	return a
+}
+
+func ownEveryPartition(nodes map[p2p.NodeID]bool, placement *ring.Ring) bool {
+	for p := range placement.Partitions() {
+		if !slices.ContainsFunc(placement.Owners(store.Partition(p)), func(id p2p.NodeID) bool { return nodes[id] }) {
+			return false
+		}
+	}
+	return true
 }

@@ -26,8 +26,8 @@ const pollEvery = 2 * time.Second
 type Config struct {
 	Transport p2p.Transport
 	Members   p2p.Members
-	// View returns the ring, which is nil until the node has joined.
-	View func() *ring.View
+	// Ring returns the ring, which is nil until the node has joined.
+	Ring func() *ring.Ring
 	// Version is the last one that was saved.
 	Version int
 	// Save makes a higher version durable. The node uses it only afterwards.
@@ -45,6 +45,7 @@ type Tracker struct {
 	saving  sync.Mutex
 	version atomic.Int64
 	last    atomic.Pointer[answers] // nil before the first poll
+	indexed atomic.Bool             // a poll has found the indexes built
 }
 
 // New returns a Tracker that answers other nodes.
@@ -62,6 +63,10 @@ func (t *Tracker) isFinalized() bool { return t.Version() >= schema.Version }
 
 // IsKnown reports whether the node has asked the others for the version, or has no need to.
 func (t *Tracker) IsKnown() bool { return t.last.Load() != nil || t.cfg.Version >= schema.Version }
+
+// AreIndexesBuilt reports whether the owners are known to have their indexes. The previous version does not prove
+// that, because older directories start at it too. It stays true, since a request may rely on it for several reads.
+func (t *Tracker) AreIndexesBuilt() bool { return t.isFinalized() || t.indexed.Load() }
 
 // raise adopts a version, if it is higher.
 func (t *Tracker) raise(version int) error {
@@ -107,6 +112,9 @@ func (t *Tracker) Run(ctx context.Context) {
 func (t *Tracker) advance(ctx context.Context, despiteHolds bool) (a answers, _ error) {
 	defer t.last.Store(&a)
 	a = t.poll(ctx)
+	if a.coversRing && len(a.indexing) == 0 {
+		t.indexed.Store(true)
+	}
 	if err := t.raise(a.version); err != nil || t.isFinalized() || len(a.missing)+len(a.indexing) > 0 || len(a.holding) > 0 && !despiteHolds {
 		return a, err
 	}
@@ -119,7 +127,7 @@ func (t *Tracker) advance(ctx context.Context, despiteHolds bool) (a answers, _ 
 // Finalize finalizes the upgrade although nodes hold it. It fails with Conflict unless all nodes are upgraded and
 // answer. It can be repeated.
 func (t *Tracker) Finalize(ctx context.Context) (apitypes.Upgrade, error) {
-	if t.cfg.View() == nil {
+	if t.cfg.Ring() == nil {
 		return apitypes.Upgrade{}, store.ErrUnavailable
 	}
 	a, err := t.advance(ctx, true)

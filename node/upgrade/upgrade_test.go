@@ -1,7 +1,9 @@
 package upgrade_test
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -29,15 +31,18 @@ type build int
 const (
 	upgraded build = iota
 	holding
-	old // it does not speak the protocol
+	old // it supports only the previous version
 )
 
 type oldTransport struct{ p2p.Transport }
 
 func (t oldTransport) Handle(protocol string, h p2p.Handler) {
-	if !strings.HasPrefix(protocol, "upgrade/") {
-		t.Transport.Handle(protocol, h)
+	if strings.HasPrefix(protocol, "upgrade/") {
+		h = func(context.Context, p2p.NodeID, []byte) ([]byte, error) {
+			return fmt.Appendf(nil, `{"version":%d,"target":%[1]d}`, previous), nil
+		}
 	}
+	t.Transport.Handle(protocol, h)
 }
 
 type cluster struct {
@@ -117,7 +122,7 @@ func TestAnUpgradeIsFinalizedWhenAllNodesAreUpgradedAndRunning(t *testing.T) {
 	t.Parallel()
 	run(t, old, func(c *cluster) {
 		c.restart(upgraded, 0, 1, 2, 3)
-		if s := c.status(0); !slices.Equal(s.WaitingFor, []string{"node-e"}) || len(s.Pending) == 0 {
+		if s := c.status(0); !slices.Equal(s.WaitingFor, []string{"node-e"}) {
 			t.Errorf("the status is %+v", s)
 		}
 		c.wantRefusal(0, "node-e")
@@ -161,42 +166,32 @@ func TestANodeUsesAVersionOnlyOnceItIsSavedAndLearnsOneThatItMissed(t *testing.T
 	})
 }
 
+// makeBookmarksNew declares a feature, since a build need not have any. A test that calls it must not be parallel.
+func makeBookmarksNew(t *testing.T) {
+	kind := schema.KindOf(schema.FamilyBookmarked)
+	kind.Feature = schema.Feature{Version: current}
+	t.Cleanup(func() { kind.Feature = schema.Feature{} })
+}
+
 func TestNewFeaturesWaitUntilTheUpgradeIsFinalized(t *testing.T) {
-	t.Parallel()
+	makeBookmarksNew(t)
 	run(t, holding, func(c *cluster) {
 		ctx := c.T.Context()
 		c.Join("ann")
-		must(c.As("ann", 0).CreateAccessKey(ctx, client.NewAccessKey{}))
-		for _, isFinalized := range []bool{false, true} {
-			must(c.As("ann", 0).SetPostingDefaults(ctx, social.PostingDefaultsPatch{LocalOnly: new(false)}))
-			_, field := c.As("ann", 0).SetPostingDefaults(ctx, social.PostingDefaultsPatch{LocalOnly: new(true)})
-			_, setting := c.Operator().ChangeSettings(ctx, social.SettingsPatch{RestrictModerators: new(true)})
-			logo := c.Operator().RemoveCommunityImage(ctx, client.CommunityLogo)
-			for _, err := range []error{field, setting, logo} {
-				if (err == nil) != isFinalized || err != nil && (client.StatusOf(err) != http.StatusServiceUnavailable || !strings.Contains(err.Error(), "finalized")) {
-					t.Errorf("finalized: %t, and a new feature gets %v", isFinalized, err)
-				}
-			}
-
-			code := must(c.Operator().GiveResetCode(ctx, "@ann", false))
-			must(0, c.As("nobody", 1).ResetPassword(ctx, code.Code, "a new password"))
-			c.Settle()
-			c.Tokens["ann"] = must(c.As("nobody", 2).LogIn(ctx, "ann", "a new password")).Token
-			if key := must(c.As("ann", 0).AccessKeys(ctx)).Items[0]; key.Disabled != isFinalized || (code.Warning == "") != isFinalized {
-				t.Errorf("finalized: %t, and a reset leaves %+v, with the warning %q", isFinalized, key, code.Warning)
-			}
-			must(c.Operator().FinalizeUpgrade(ctx))
-		}
+		post := c.PostText("ann", 0, "hello")
+		c.Refused(http.StatusServiceUnavailable, "finalized")(c.As("ann", 0).Bookmark(ctx, post))
+		must(c.Operator().FinalizeUpgrade(ctx))
+		c.Succeeds(c.As("ann", 0).Bookmark(ctx, post))
 	})
 }
 
 func TestABackupThatUsesNewFeaturesIsRestoredOnlyAfterFinalizing(t *testing.T) {
-	t.Parallel()
+	makeBookmarksNew(t)
 	file := must(os.Create(filepath.Join(t.TempDir(), "backup")))
 	defer file.Close()
 	run(t, upgraded, func(c *cluster) {
 		c.Join("ann")
-		must(c.As("ann", 0).SetPostingDefaults(c.T.Context(), social.PostingDefaultsPatch{LocalOnly: new(true)}))
+		c.Succeeds(c.As("ann", 0).Bookmark(c.T.Context(), c.PostText("ann", 0, "hello")))
 		must(c.Operator().With(client.WithHTTPClient(&http.Client{Transport: c})).At("http://node-a:7400").BackUp(c.T.Context(), file, false, nil))
 	})
 	run(t, holding, func(c *cluster) {
@@ -210,22 +205,70 @@ func TestABackupThatUsesNewFeaturesIsRestoredOnlyAfterFinalizing(t *testing.T) {
 	})
 }
 
+// startWithoutIndexes starts a node that must build its indexes, and cannot until its disk has room again.
+func (c *cluster) startWithoutIndexes(i int) {
+	c.Configure = func(*config.Config, *node.Deps) {
+		var b store.Batch
+		b.Delete([]byte("mderived"))
+		c.Succeeds(c.Nodes[i].DB.Commit(c.T.Context(), &b))
+		c.Nodes[i].DB.Fill(true)
+	}
+	c.Start(i)
+	c.Configure = nil
+}
+
 func TestAnUpgradeWaitsForTheIndexesOfEveryNode(t *testing.T) {
 	t.Parallel()
 	run(t, holding, func(c *cluster) {
 		c.SignUpOwnedBy(2, "ada")
 		c.Converge()
 		c.Crash(2)
-		c.Configure = func(*config.Config, *node.Deps) { // the previous release has run, and the build cannot proceed
-			var b store.Batch
-			b.Delete([]byte("mderived"))
-			c.Succeeds(c.Nodes[2].DB.Commit(c.T.Context(), &b))
-			c.Nodes[2].DB.Fill(true)
-		}
-		c.restart(holding, 2)
+		c.startWithoutIndexes(2)
+		c.Settle()
 		c.wantRefusal(1, "building indexes: node-c")
 		c.Equal("[node-c]", c.status(1).Indexing)
 		c.Nodes[2].DB.Fill(false)
 		c.Eventually("the upgrade is finalized", func() error { return simcluster.ErrorOf(c.Operator().FinalizeUpgrade(c.T.Context())) })
+	})
+}
+
+// Node 0 owns nothing, so it has its indexes long before the nodes that it reads from.
+func TestStoredIndexesAreReadOnceTheOwnersHaveBuiltThem(t *testing.T) {
+	t.Parallel()
+	run(t, holding, func(c *cluster) {
+		owners := []int{1, 2, 3, 4}
+		wantStored := func(when string, want bool) {
+			c.Settle()
+			if got := c.Nodes[0].Store().UsesIndexes(); got != want {
+				c.T.Errorf("%s, stored indexes are read: %t", when, got)
+			}
+		}
+		c.Join("ann")
+		post := c.PostText("ann", 0, "hello")
+		c.Succeeds(c.As("ann", 0).Like(c.T.Context(), post))
+		c.Settle()
+		for i := range c.Nodes {
+			c.Crash(i)
+		}
+		c.Start(0)
+		wantStored("before the owners have started", false)
+
+		for _, i := range owners {
+			c.startWithoutIndexes(i)
+		}
+		wantStored("while the owners build", false)
+		c.Counts(0, nil, post, social.PostCounts{Likes: 1})
+
+		for _, i := range owners {
+			c.Nodes[i].DB.Fill(false)
+		}
+		isEnabled := schema.StoredIndexes.Version <= previous
+		wantStored("after the builds", isEnabled)
+		c.Counts(0, nil, post, social.PostCounts{Likes: 1})
+
+		c.Crash(1)
+		c.restart(holding, 0)
+		wantStored("after a restart while an owner is down", isEnabled)
+		c.wantVersion(previous)
 	})
 }

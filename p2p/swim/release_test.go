@@ -15,9 +15,9 @@ const (
 	ofFirstRelease    = ""
 	ofSecondRelease   = "\x03web"
 	ofSecondAsEdge    = "\x03web\x01"
-	ofFourthRelease   = "\x03web\x00\x04"
-	ofPreviousRelease = "\x03web\x00\x05"
-	ofThisRelease     = "\x03web\x00\x06"
+	ofFifthRelease    = "\x03web\x00\x05"
+	ofPreviousRelease = "\x03web\x00\x06"
+	ofThisRelease     = "\x03web\x00\x07"
 )
 
 // announce makes a node, which has not met another yet, pass for one of some release.
@@ -41,8 +41,8 @@ func join(t *testing.T, s, other *Swim) {
 func TestThePreviousReleaseIsRefusedOnlyOnceTheUpgradeIsFinalized(t *testing.T) {
 	t.Parallel()
 	for end, want := range map[string]struct{ refused, older bool }{
-		ofFirstRelease: {refused: true}, ofSecondRelease: {refused: true}, ofSecondAsEdge: {refused: true}, ofFourthRelease: {refused: true},
-		ofPreviousRelease: {older: true}, ofThisRelease: {}, "\x03web\x00\x07": {},
+		ofFirstRelease: {refused: true}, ofSecondRelease: {refused: true}, ofSecondAsEdge: {refused: true},
+		ofFifthRelease: {refused: true}, ofPreviousRelease: {older: true}, ofThisRelease: {}, "\x03web\x00\x08": {},
 	} {
 		s, other := start(t, nil), announce(t, start(t, nil), end)
 		id := other.cfg.Self

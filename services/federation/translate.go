@@ -10,7 +10,6 @@ import (
 
 	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 
@@ -28,7 +27,7 @@ func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author 
 		o.URL = ""
 	}
 	r.Origin, r.CreatedAt, r.Sensitive, r.QuotePolicy = originOf(o), o.Published, o.Sensitive, o.QuotePolicy(author.Followers)
-	if len(o.MayReply) > 0 && c.cfg.Rules.Version.Enables(schema.MemberControls) {
+	if len(o.MayReply) > 0 {
 		r.ReplyPolicy = o.ReplyPolicy(author.Followers)
 	}
 	if o.Updated.After(o.Published) && o.Updated.Before(c.cfg.Now().Add(maxEditAhead)) {

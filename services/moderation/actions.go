@@ -56,8 +56,6 @@ func (s *Service) authorize(ctx context.Context, who social.Identity, n social.N
 		err = social.InvalidField("media", "must be empty unless the action is purge")
 	case n.Only != "" && (n.Action != social.ActRestore || !n.Only.Restricts()):
 		err = social.InvalidField("only", "is for restore, and must be silence, suspend, disable or sensitive")
-	case (!n.EndsAt.IsZero() || n.Action == social.ActPurge) && !s.Policy.Version.Enables(schema.ModerationTools):
-		err = social.ErrUpgrading
 	case n.Assignee != "" && n.Action != social.ActAssign:
 		err = social.InvalidField("assignee", "must be empty unless the action is assign")
 	case n.Assignee != "":

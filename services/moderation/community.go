@@ -139,9 +139,6 @@ func (s *Service) contactUser(ctx context.Context, ref string) (string, error) {
 // SetCommunityImage replaces one of the community's images. A nil file removes it. It requires an admin.
 func (s *Service) SetCommunityImage(ctx context.Context, who social.Identity, which social.CommunityImage, file io.Reader) (social.Community, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
-	if err == nil && which != social.CommunityPicture && !s.Policy.Version.Enables(schema.LogoAndIcon) {
-		err = social.ErrUpgrading // the previous release would delete them when it replaces the picture
-	}
 	if err != nil {
 		return social.Community{}, err
 	}

@@ -34,15 +34,10 @@ func (s *Service) ListStaff(ctx context.Context) {
 	retry(ctx, func() error { return s.replay(ctx, "staff listed", s.recordRole, social.ActRole) })
 }
 
-// BlockMailboxes blocks the mailboxes of the accounts that an earlier release has suspended, once the upgrade is finalized.
+// BlockMailboxes blocks the mailboxes of the accounts that an earlier release has suspended.
 // It returns when the work is done or ctx ends.
 func (s *Service) BlockMailboxes(ctx context.Context) {
-	retry(ctx, func() error {
-		if !s.Policy.Version.Enables(schema.CaseRecords) {
-			return social.ErrUpgrading
-		}
-		return s.replay(ctx, "mailboxes blocked", s.blockMailboxes, social.ActSuspend)
-	})
+	retry(ctx, func() error { return s.replay(ctx, "mailboxes blocked", s.blockMailboxes, social.ActSuspend) })
 }
 
 func (s *Service) blockMailboxes(ctx context.Context, user string) error {

@@ -305,9 +305,5 @@ func (s *Service) Reset(ctx context.Context, who social.Identity, ref string, un
 	if err := s.commit(ctx, a, schema.PutActionNotice(a, "")); err != nil {
 		return social.ResetCode{}, err
 	}
-	code, err := s.Users.ResetCode(ctx, u, unlock)
-	if !s.Policy.Version.Enables(schema.ResetEndsAccess) {
-		code.Warning = "until the upgrade is finalized, a reset leaves the account's keys, webhooks and scheduled posts enabled"
-	}
-	return code, err
+	return s.Users.ResetCode(ctx, u, unlock)
 }

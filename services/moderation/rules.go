@@ -165,9 +165,6 @@ func (s *Service) EndInvite(ctx context.Context, who social.Identity, code strin
 
 // SetProvider stores the provider of single sign-on for the operator, or removes it if it is zero. It returns once all nodes apply that.
 func (s *Service) SetProvider(ctx context.Context, p schema.Provider) error {
-	if !s.Policy.Version.Enables(schema.SignInMethods) {
-		return social.ErrUpgrading
-	}
 	logged := s.entry(operator, social.ActSingleSignOn, social.Operators, cmp.Or(p.Issuer, "off"))
 	if p.Only {
 		logged.Reason += ", as the only way to log in"

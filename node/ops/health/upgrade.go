@@ -38,5 +38,8 @@ func upgradeNote(u apitypes.Upgrade) string {
 	} else {
 		note += " It is finalized automatically once all nodes are upgraded."
 	}
-	return note + " Finalizing enables: " + strings.Join(u.Pending, "; ") + "."
+	if len(u.Pending) > 0 {
+		note += " Finalizing enables: " + strings.Join(u.Pending, "; ") + "."
+	}
+	return note
 }

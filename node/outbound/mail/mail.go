@@ -19,7 +19,6 @@ import (
 	"text/template"
 	"time"
 
-	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -50,8 +49,7 @@ type Config struct {
 	Templates    string // a directory whose files override the built-in templates
 	PublicURL    string // the console's public URL; without it, messages have codes but no links
 	// Dial connects to the server; nil means over TCP.
-	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
-	Version schema.ClusterVersion
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	Secrets *secrets.Keyring
 	Jobs    Jobs
@@ -115,9 +113,6 @@ func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
 	// Only the queue knows what other nodes have sent. If it is out of reach, this node sends the
 	// message, and the recipient's mailbox can drop a duplicate by its ID.
 	t := task{ID: fmt.Sprintf("%.16x", sha256.Sum256([]byte(m.Once))), At: s.cfg.Now(), Message: &m}
-	if m.Template == social.MailSecurity && !s.cfg.Version.Enables(schema.SecurityAlerts) { // the queue's node may lack the template
-		return s.keep(t)
-	}
 	if err := s.enqueue(ctx, t, t.ID); !errors.Is(err, store.ErrUnavailable) {
 		return err
 	}

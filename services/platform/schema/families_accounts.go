@@ -10,31 +10,37 @@ var (
 	FamilyUser = family(Kind{Number: 1, Name: "account", Key: Parts{userID("user")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Indexed: true, Cached: true, Stream: store.Published, Essential: true,
 		Export: imported, Restore: notRestored(firstStep), Feed: Feed{Type: social.TypeUser, Public: true}, Access: ByField})
-	FieldDisplayName        = field(Field{Number: 1, Name: "display name"}, FamilyUser)
-	FieldBio                = field(Field{Number: 2, Name: "bio"}, FamilyUser)
-	FieldAvatar             = field(Field{Number: 3, Name: "avatar"}, FamilyUser)
-	FieldUsername           = field(Field{Number: 4, Name: "username", NoSync: true}, FamilyUser, FamilyCredential) // the credential outlives the user row, and fan-out processes its changes
-	FieldSignedUp           = field(Field{Number: 5, Name: "sign-up repeated"}, FamilyUser)                         // the sign-up request was repeated
-	FieldHeader             = field(Field{Number: 6, Name: "header"}, FamilyUser)
-	FieldProfile            = field(Field{Number: 7, Name: "profile fields"}, FamilyUser) // all of the user's custom profile fields
-	FieldLocked             = field(Field{Number: 8, Name: "locked", DecidesAccess: true}, FamilyUser)
-	FieldUnsearchable       = field(Field{Number: 9, Name: "unsearchable", DecidesAccess: true}, FamilyUser)
-	FieldMutedWords         = field(Field{Number: 10, Name: "muted words"}, FamilyUser)
-	FieldRole               = field(Field{Number: 11, Name: "role", DecidesAccess: true}, FamilyUser)      // the owner never writes this field or the next three, so a split cannot undo them
-	FieldSilenced           = field(Field{Number: 12, Name: "silenced", DecidesAccess: true}, FamilyUser)  // see Sanction
-	FieldSuspended          = field(Field{Number: 13, Name: "suspended", DecidesAccess: true}, FamilyUser) // see Sanction
-	FieldPending            = field(Field{Number: 14, Name: "awaiting approval", DecidesAccess: true}, FamilyUser)
-	FieldDisabled           = field(Field{Number: 15, Name: "disabled", DecidesAccess: true, Feature: ModerationTools}, FamilyUser)            // see Sanction
-	FieldSensitized         = field(Field{Number: 16, Name: "media are sensitive", DecidesAccess: true, Feature: ModerationTools}, FamilyUser) // see Sanction
-	FieldUnconfirmed        = field(Field{Number: 17, Name: "awaiting confirmation", DecidesAccess: true, Feature: ModerationTools}, FamilyUser)
-	FieldDefaultVisibility  = field(Field{Number: 20, Name: "default visibility", DecidesAccess: true}, FamilyUser)
-	FieldDefaultLanguage    = field(Field{Number: 21, Name: "default language"}, FamilyUser)
-	FieldDefaultSensitive   = field(Field{Number: 22, Name: "sensitive by default", DecidesAccess: true}, FamilyUser)
-	FieldFollowsTags        = field(Field{Number: 23, Name: "follows hashtags"}, FamilyUser) // the account has followed a hashtag at some time
-	FieldDefaultLocalOnly   = field(Field{Number: 24, Name: "local-only by default", DecidesAccess: true, Feature: LocalOnlyDefault}, FamilyUser)
-	FieldReplyPolicy        = field(Field{Number: 25, Name: "default reply policy", DecidesAccess: true, Feature: MemberControls}, FamilyUser)
-	FieldHidesReplies       = field(Field{Number: 26, Name: "hides replies", DecidesAccess: true, Feature: MemberControls}, FamilyUser) // at some time
-	FieldVerifiedLinks      = field(Field{Number: 27, Name: "verified links", Feature: LinksAndVideos}, FamilyUser)
+	FieldDisplayName = field(Field{Number: 1, Name: "display name"}, FamilyUser)
+	FieldBio         = field(Field{Number: 2, Name: "bio"}, FamilyUser)
+	FieldAvatar      = field(Field{Number: 3, Name: "avatar"}, FamilyUser)
+	// The credential outlives the user row, and fan-out processes its changes.
+	FieldUsername = field(Field{Number: 4, Name: "username", NoSync: true}, FamilyUser, FamilyCredential)
+	FieldSignedUp = field(Field{Number: 5, Name: "sign-up repeated"}, FamilyUser) // the sign-up request was repeated
+	FieldHeader   = field(Field{Number: 6, Name: "header"}, FamilyUser)
+	// All of the user's custom profile fields.
+	FieldProfile      = field(Field{Number: 7, Name: "profile fields"}, FamilyUser)
+	FieldLocked       = field(Field{Number: 8, Name: "locked", DecidesAccess: true}, FamilyUser)
+	FieldUnsearchable = field(Field{Number: 9, Name: "unsearchable", DecidesAccess: true}, FamilyUser)
+	FieldMutedWords   = field(Field{Number: 10, Name: "muted words"}, FamilyUser)
+	// The owner never writes this field or the next three, so a split cannot undo them.
+	FieldRole      = field(Field{Number: 11, Name: "role", DecidesAccess: true}, FamilyUser)
+	FieldSilenced  = field(Field{Number: 12, Name: "silenced", DecidesAccess: true}, FamilyUser)  // see Sanction
+	FieldSuspended = field(Field{Number: 13, Name: "suspended", DecidesAccess: true}, FamilyUser) // see Sanction
+	FieldPending   = field(Field{Number: 14, Name: "awaiting approval", DecidesAccess: true}, FamilyUser)
+	// For this field and the next, see Sanction.
+	FieldDisabled          = field(Field{Number: 15, Name: "disabled", DecidesAccess: true}, FamilyUser)
+	FieldSensitized        = field(Field{Number: 16, Name: "media are sensitive", DecidesAccess: true}, FamilyUser)
+	FieldUnconfirmed       = field(Field{Number: 17, Name: "awaiting confirmation", DecidesAccess: true}, FamilyUser)
+	FieldDefaultVisibility = field(Field{Number: 20, Name: "default visibility", DecidesAccess: true}, FamilyUser)
+	FieldDefaultLanguage   = field(Field{Number: 21, Name: "default language"}, FamilyUser)
+	FieldDefaultSensitive  = field(Field{Number: 22, Name: "sensitive by default", DecidesAccess: true}, FamilyUser)
+	// The account has followed a hashtag at some time.
+	FieldFollowsTags      = field(Field{Number: 23, Name: "follows hashtags"}, FamilyUser)
+	FieldDefaultLocalOnly = field(Field{Number: 24, Name: "local-only by default", DecidesAccess: true}, FamilyUser)
+	FieldReplyPolicy      = field(Field{Number: 25, Name: "default reply policy", DecidesAccess: true}, FamilyUser)
+	// The account has hidden a reply at some time.
+	FieldHidesReplies       = field(Field{Number: 26, Name: "hides replies", DecidesAccess: true}, FamilyUser)
+	FieldVerifiedLinks      = field(Field{Number: 27, Name: "verified links"}, FamilyUser)
 	FieldFilters            = field(Field{Number: 30, Name: "has filters"}, FamilyUser)         // the account has had filters or muted threads at some time
 	FieldExclusiveLists     = field(Field{Number: 37, Name: "has exclusive lists"}, FamilyUser) // at some time
 	FieldDefaultQuotePolicy = field(Field{Number: 39, Name: "default quote policy", DecidesAccess: true}, FamilyUser)
@@ -59,22 +65,31 @@ var (
 	FamilyCredential = family(Kind{Number: 2, Name: "credential", Key: Parts{userID("user")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: store.Sync{Update: true}, Cached: true, Essential: true,
 		Export: notImported("only the email address is exported, and setting it needs the password"), Restore: notRestored(firstStep), Feed: notFed(secret), Access: Grants})
-	FieldGone          = field(Field{Number: 1, Name: "deleted"}, FamilyCredential, FamilyAuthorPost) // see Gone
-	FieldHash          = field(Field{Number: 2, Name: "password hash"}, FamilyCredential)
-	FieldGeneration    = field(Field{Number: 3, Name: "generation"}, FamilyCredential)
-	FieldEmail         = field(Field{Number: 5, Name: "email address"}, FamilyCredential)
-	FieldNewEmail      = field(Field{Number: 6, Name: "new email address"}, FamilyCredential)                                 // not confirmed yet
-	FieldFactor        = field(Field{Number: 7, Name: "second factor"}, FamilyCredential)                                     // the secret of an authenticator, encrypted
-	FieldNewFactor     = field(Field{Number: 8, Name: "new second factor"}, FamilyCredential)                                 // not confirmed yet
-	FieldFactorUsed    = field(Field{Number: 9, Name: "last two-factor code", NoSync: true}, FamilyCredential)                // the time step of the latest code that was accepted
-	FieldReset         = field(Field{Number: 10, Name: "latest reset", Feature: ResetEndsAccess}, FamilyCredential)           // identifies the latest password reset: see IsAuthorized
-	FieldEmailChanged  = field(Field{Number: 11, Name: "address changed at", Feature: safeAdditions}, FamilyCredential)       // when FieldEmail was confirmed, unless it is the address of the sign-up
-	FieldLastSettings  = field(Field{Number: 12, Name: "last settings", Feature: safeAdditions}, FamilyCredential)            // of a deleted account: see MemberRemoval
-	FieldLastPasskey   = field(Field{Number: 13, Name: "latest passkey", Feature: SignInMethods}, FamilyCredential)           // the id of the one that was added last, even if it was removed
-	FieldMailPassword  = field(Field{Number: 14, Name: "gets a password by email", Feature: SignInMethods}, FamilyCredential) // its former server had the password checked elsewhere
-	FieldContact       = field(Field{Number: 70, Name: "URI and inbox"}, FamilyCredential)                                    // see Contact
-	FieldMailLanguages = field(Field{Number: 115, Name: "languages of email"}, FamilyCredential)                              // the social.Languages of the request that entered the address
-	FieldRestoring     = field(Field{Number: 121, Name: "being restored", NoSync: true}, FamilyCredential)                    // while the account is being restored
+	FieldGone       = field(Field{Number: 1, Name: "deleted"}, FamilyCredential, FamilyAuthorPost) // see Gone
+	FieldHash       = field(Field{Number: 2, Name: "password hash"}, FamilyCredential)
+	FieldGeneration = field(Field{Number: 3, Name: "generation"}, FamilyCredential)
+	FieldEmail      = field(Field{Number: 5, Name: "email address"}, FamilyCredential)
+	FieldNewEmail   = field(Field{Number: 6, Name: "new email address"}, FamilyCredential) // not confirmed yet
+	// The secret of an authenticator, encrypted.
+	FieldFactor    = field(Field{Number: 7, Name: "second factor"}, FamilyCredential)
+	FieldNewFactor = field(Field{Number: 8, Name: "new second factor"}, FamilyCredential) // not confirmed yet
+	// The time step of the latest code that was accepted.
+	FieldFactorUsed = field(Field{Number: 9, Name: "last two-factor code", NoSync: true}, FamilyCredential)
+	// Identifies the latest password reset: see IsAuthorized.
+	FieldReset = field(Field{Number: 10, Name: "latest reset"}, FamilyCredential)
+	// When FieldEmail was confirmed, unless it is the address of the sign-up.
+	FieldEmailChanged = field(Field{Number: 11, Name: "address changed at"}, FamilyCredential)
+	// Of a deleted account: see MemberRemoval.
+	FieldLastSettings = field(Field{Number: 12, Name: "last settings"}, FamilyCredential)
+	// The id of the one that was added last, even if it was removed.
+	FieldLastPasskey = field(Field{Number: 13, Name: "latest passkey"}, FamilyCredential)
+	// Its former server had the password checked elsewhere.
+	FieldMailPassword = field(Field{Number: 14, Name: "gets a password by email"}, FamilyCredential)
+	FieldContact      = field(Field{Number: 70, Name: "URI and inbox"}, FamilyCredential) // see Contact
+	// The social.Languages of the request that entered the address.
+	FieldMailLanguages = field(Field{Number: 115, Name: "languages of email"}, FamilyCredential)
+	// Set while the account is being restored.
+	FieldRestoring = field(Field{Number: 121, Name: "being restored", NoSync: true}, FamilyCredential)
 
 	FamilyDeparted = family(Kind{Number: 13, Name: "deleted account", Key: Parts{userID("user")},
 		Origin: from(FamilyCredential), Lifetime: never, Handler: everyOwner, Sync: removals})
@@ -93,7 +108,7 @@ var (
 	FieldNoticeReason = field(Field{Number: 2, Name: "reason"}, FamilyNotice)
 	FieldNoticePost   = field(Field{Number: 3, Name: "post"}, FamilyNotice)
 	FieldNoticeText   = field(Field{Number: 4, Name: "excerpt"}, FamilyNotice)
-	FieldNoticeEnd    = field(Field{Number: 5, Name: "end", Feature: ModerationTools}, FamilyNotice)
+	FieldNoticeEnd    = field(Field{Number: 5, Name: "end"}, FamilyNotice)
 
 	FamilyRevoked = family(Kind{Number: 10, Name: "revoked tokens", Key: Parts{userID("user"), label("token")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Essential: true,
@@ -110,9 +125,10 @@ var (
 	FamilyIdempotency = family(Kind{Number: 9, Name: "idempotency keys", Key: Parts{userID("user"), label("key")},
 		Origin: source, Lifetime: withAccount, Handler: leader,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
-	FieldRepeated   = field(Field{Number: 1, Name: "request repeated"}, FamilyIdempotency)
-	FieldAttempt    = field(Field{Number: 2, Name: "attempt", Feature: safeAdditions}, FamilyIdempotency)    // store.Request.Attempt
-	FieldUnanswered = field(Field{Number: 3, Name: "unanswered", Feature: safeAdditions}, FamilyIdempotency) // the ids of posts that no client was told of
+	FieldRepeated = field(Field{Number: 1, Name: "request repeated"}, FamilyIdempotency)
+	FieldAttempt  = field(Field{Number: 2, Name: "attempt"}, FamilyIdempotency) // store.Request.Attempt
+	// The ids of posts that no client was told of.
+	FieldUnanswered = field(Field{Number: 3, Name: "unanswered"}, FamilyIdempotency)
 
 	FamilyReach = family(Kind{Number: 19, Name: "changes of visibility", Key: Parts{userID("user"), label("what")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Essential: true,
@@ -141,17 +157,19 @@ var (
 
 // Logging in without a password.
 var (
-	FamilyPasskey = family(Kind{Number: 191, Name: "passkeys", Key: Parts{userID("user"), label("passkey")}, Feature: SignInMethods,
+	FamilyPasskey = family(Kind{Number: 191, Name: "passkeys", Key: Parts{userID("user"), label("passkey")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Essential: true,
 		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants})
-	FieldSignCount   = field(Field{Number: 1, Name: "signature counter", NoSync: true, Feature: SignInMethods}, FamilyPasskey)
-	FieldPasskeyUsed = field(Field{Number: 2, Name: "last used", NoSync: true, Feature: SignInMethods}, FamilyPasskey)
+	FieldSignCount   = field(Field{Number: 1, Name: "signature counter", NoSync: true}, FamilyPasskey)
+	FieldPasskeyUsed = field(Field{Number: 2, Name: "last used", NoSync: true}, FamilyPasskey)
 
-	FamilyIdentity = family(Kind{Number: 192, Name: "links to single sign-on", Key: Parts{userID("user"), label("identity")}, Feature: SignInMethods,
+	FamilyIdentity = family(Kind{Number: 192, Name: "links to single sign-on",
+		Key:    Parts{userID("user"), label("identity")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
 		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants})
 
-	FamilyIdentified = family(Kind{Number: 193, Name: "accounts of the identity", Key: Parts{label("identity"), userID("user")}, Feature: SignInMethods,
+	FamilyIdentified = family(Kind{Number: 193, Name: "accounts of the identity",
+		Key:    Parts{label("identity"), userID("user")},
 		Origin: reverseOf(FamilyIdentity), Lifetime: withAccount, Handler: leader, Private: true})
 )
 

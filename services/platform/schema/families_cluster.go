@@ -28,7 +28,7 @@ var (
 // What has happened to one cluster: a restore, or the use of a join token or of the first admin's link.
 var (
 	FamilyClusterEvent = family(Kind{Number: 127, Name: "cluster events", Key: Parts{label("community"), label("cluster"), label("event")},
-		Origin: source, Lifetime: never, Handler: nobody, Feature: safeAdditions, Sync: everyChange, Essential: true,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Essential: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 )
 
@@ -44,8 +44,10 @@ var (
 
 // The fields that families of several files share.
 var (
-	FieldAuthorized = field(Field{Number: 116, Name: "authorized after", DecidesAccess: true, Feature: ResetEndsAccess}, FamilyCredential, FamilyAccessKey, FamilyWorkerToken, FamilyWebhook, FamilyJob, FamilyPasskey, FamilyIdentity) // the FieldReset under which the owner enabled the row or, on a credential, the email address
-	FieldQuiet      = field(Field{Number: 120, Name: "not announced"},
+	// The FieldReset under which the owner enabled the row or, on a credential, the email address.
+	FieldAuthorized = field(Field{Number: 116, Name: "authorized after", DecidesAccess: true},
+		FamilyCredential, FamilyAccessKey, FamilyWorkerToken, FamilyWebhook, FamilyJob, FamilyPasskey, FamilyIdentity)
+	FieldQuiet = field(Field{Number: 120, Name: "not announced"},
 		FamilyUser, FamilyCredential, FamilyReach, FamilyFollowing, FamilyApplied, FamilyBlock, FamilyPost, FamilyAuthorPost, FamilyEdit, FamilyLiked, FamilyReposted, FamilyVote, FamilyPinned, FamilySignUpSent, FamilyReportSent) // marks a write that is announced to nobody: see Quietly
 	FieldPosition = field(Field{Number: 121, Name: "position on the former server"},
 		FamilyFollowing, FamilyApplied, FamilyBlock, FamilyMute, FamilyLiked, FamilyReposted, FamilyListMember, FamilyFeaturedAccount, FamilyFollowedTag, FamilyDomainBlock) // see ForeignPosition

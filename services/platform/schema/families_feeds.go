@@ -37,7 +37,7 @@ var (
 	FamilyPublished = family(Kind{Number: 49, Name: "messages in channels", Key: Parts{userID("user"), label("message")},
 		Origin: source, Lifetime: withAccount, Handler: leader,
 		Export: notExported(ofPrograms), Restore: notRestored("subscribers would receive them again"), Feed: notFed(temporary), Access: Neutral})
-	_                    = field(Field{Number: FieldGone, Name: "removed", Feature: ModerationTools}, FamilyPublished)
+	_                    = field(Field{Number: FieldGone, Name: "removed"}, FamilyPublished)
 	FamilyChannelMessage = family(Kind{Number: 43, Name: "channel", Key: Parts{channelName("channel"), label("message")},
 		Origin: from(FamilyPublished), Lifetime: withAccount, Handler: leader, Stream: store.Announced})
 	FamilyChannel = family(Kind{Number: 95, Name: "private channels", Key: Parts{userID("user"), label("private")},

@@ -5,19 +5,21 @@ var (
 	FamilyFile = family(Kind{Number: 60, Name: "file", Key: Parts{label("file")},
 		Origin: source, Lifetime: withFile, Handler: leader,
 		Export: imported, Restore: Restore{Phase: PhaseFiles}, Feed: notFed(inParent), Access: Neutral})
-	FieldContent     = field(Field{Number: 1, Name: "content"}, FamilyFile)                            // describes the content, once it is complete
-	FieldKept        = field(Field{Number: 2, Name: "kept"}, FamilyFile)                               // something refers to the file
-	FieldDue         = field(Field{Number: 3, Name: "expires at"}, FamilyFile)                         // nothing referred to it after a day
-	FieldHeld        = field(Field{Number: 4, Name: "held for"}, FamilyFile)                           // the job that needs the file
-	FieldReport      = field(Field{Number: 5, Name: "evidence of"}, FamilyFile)                        // the report that uses the file as evidence
-	FieldAction      = field(Field{Number: 6, Name: "evidence for", Feature: CaseRecords}, FamilyFile) // the ActionEvidence that has taken over from that report
-	FieldOwner       = field(Field{Number: 7, Name: "owner", Feature: safeAdditions}, FamilyFile)
-	FieldHashes      = field(Field{Number: 8, Name: "hashes", Feature: safeAdditions}, FamilyFile)      // see Medium.Hashes
-	FieldConversion  = field(Field{Number: 9, Name: "conversion", Feature: LinksAndVideos}, FamilyFile) // see Medium.Conversion
-	FieldMedium      = field(Field{Number: 10, Name: "kind of media"}, FamilyFile)                      // the metadata of an image, video or audio file
-	FieldDescription = field(Field{Number: 11, Name: "description"}, FamilyFile)                        // the alt text
-	FieldUsedBy      = field(Field{Number: 12, Name: "used by"}, FamilyFile)                            // the post or account that shows the file
-	FieldDuration    = field(Field{Number: 15, Name: "duration"}, FamilyFile)                           // of video or audio, in milliseconds
+	FieldContent = field(Field{Number: 1, Name: "content"}, FamilyFile)     // describes the content, once it is complete
+	FieldKept    = field(Field{Number: 2, Name: "kept"}, FamilyFile)        // something refers to the file
+	FieldDue     = field(Field{Number: 3, Name: "expires at"}, FamilyFile)  // nothing referred to it after a day
+	FieldHeld    = field(Field{Number: 4, Name: "held for"}, FamilyFile)    // the job that needs the file
+	FieldReport  = field(Field{Number: 5, Name: "evidence of"}, FamilyFile) // the report that uses the file as evidence
+	// The ActionEvidence that has taken over from that report.
+	FieldAction     = field(Field{Number: 6, Name: "evidence for"}, FamilyFile)
+	FieldOwner      = field(Field{Number: 7, Name: "owner"}, FamilyFile)
+	FieldHashes     = field(Field{Number: 8, Name: "hashes"}, FamilyFile)     // see Medium.Hashes
+	FieldConversion = field(Field{Number: 9, Name: "conversion"}, FamilyFile) // see Medium.Conversion
+	// The metadata of an image, video or audio file.
+	FieldMedium      = field(Field{Number: 10, Name: "kind of media"}, FamilyFile)
+	FieldDescription = field(Field{Number: 11, Name: "description"}, FamilyFile) // the alt text
+	FieldUsedBy      = field(Field{Number: 12, Name: "used by"}, FamilyFile)     // the post or account that shows the file
+	FieldDuration    = field(Field{Number: 15, Name: "duration"}, FamilyFile)    // of video or audio, in milliseconds
 	FieldFocus       = field(Field{Number: 59, Name: "focal point"}, FamilyFile)
 	FieldThumbnail   = field(Field{Number: 60, Name: "thumbnail"}, FamilyFile)
 	FieldPlayback    = field(Field{Number: 61, Name: "playback"}, FamilyFile)                // whether a video is silent, and the size of a GIF's video

@@ -15,7 +15,7 @@ var (
 	FieldAssignee      = field(Field{Number: 62, Name: "assignee"}, FamilyReport)
 	FieldReportReason  = field(Field{Number: 63, Name: "reason"}, FamilyReport)
 	FieldHeldPost      = field(Field{Number: 70, Name: "held post"}, FamilyReport) // the remote post that it holds
-	FieldReportExpires = field(Field{Number: 71, Name: "expiry", Feature: safeAdditions}, FamilyReport)
+	FieldReportExpires = field(Field{Number: 71, Name: "expiry"}, FamilyReport)
 
 	FamilyReported = family(Kind{Number: 81, Name: "reports on the account", Key: Parts{userID("user"), label("subject"), label("reporter"), label("report")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
@@ -23,30 +23,33 @@ var (
 	FamilyAction = family(Kind{Number: 82, Name: "moderator actions", Key: Parts{label("action")},
 		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Indexed: true, Essential: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
-	FieldSanctions  = field(Field{Number: 1, Name: "sanctions", Feature: safeAdditions}, FamilyAction)                        // those that it imposes or lifts: see Sanctions
-	FieldMailboxes  = field(Field{Number: 72, Name: "hashes of mailboxes", Feature: CaseRecords}, FamilyAction, FamilyReport) // those that a suspension blocks
-	FieldFileHashes = field(Field{Number: 73, Name: "hashes of files", Feature: safeAdditions}, FamilyAction)                 // a Document of FileHashes, for a later purge
+	// Those that it imposes or lifts: see Sanctions.
+	FieldSanctions = field(Field{Number: 1, Name: "sanctions"}, FamilyAction)
+	// Those that a suspension blocks.
+	FieldMailboxes = field(Field{Number: 72, Name: "hashes of mailboxes"}, FamilyAction, FamilyReport)
+	// A Document of FileHashes, for a later purge.
+	FieldFileHashes = field(Field{Number: 73, Name: "hashes of files"}, FamilyAction)
 
 	FamilyEvidence = family(Kind{Number: 231, Name: "evidence for appeals", Key: Parts{userID("user"), label("action")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Essential: true, Feature: CaseRecords,
+		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Essential: true,
 		Export: notExported(ofModerators), Restore: notRestored(temporary), Feed: notFed(ofModerators), Access: Neutral})
 
 	FamilyPurged = family(Kind{Number: 232, Name: "purged content", Key: Parts{label("community"), label("name")},
-		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Essential: true, Feature: ModerationTools,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Essential: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 
 	FamilySignUpRule = family(Kind{Number: 233, Name: "rules for sign-ups", Key: Parts{label("community"), label("list"), label("value"), label("rule")},
-		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Private: true, Feature: ModerationTools,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Private: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 
 	FamilyUsedIP = family(Kind{Number: 234, Name: "IP addresses", Key: Parts{userID("user"), label("address")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Essential: true, Feature: ModerationTools,
+		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Essential: true,
 		Export: notExported(ofModerators), Restore: notRestored(temporary), Feed: notFed(ofModerators), Access: Neutral})
 	FamilyIPUser = family(Kind{Number: 235, Name: "accounts of the IP address", Key: Parts{label("address"), userID("user")},
-		Origin: reverseOf(FamilyUsedIP), Lifetime: withAccount, Handler: leader, Private: true, Feature: ModerationTools})
+		Origin: reverseOf(FamilyUsedIP), Lifetime: withAccount, Handler: leader, Private: true})
 
 	FamilyTimer = family(Kind{Number: 236, Name: "timer", Key: Parts{label("timer")},
-		Origin: source, Lifetime: never, Handler: nobody, Indexed: true, Essential: true, Feature: CaseRecords,
+		Origin: source, Lifetime: never, Handler: nobody, Indexed: true, Essential: true,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
 
 	FamilySetting = family(Kind{Number: 83, Name: "community settings", Key: Parts{label("community"), label("name")},

@@ -27,11 +27,11 @@ var (
 	FieldMediaDuration = field(Field{Number: 15, Name: "duration of media"}, FamilyPost)          // of its video or audio
 	FieldRepostOf      = field(Field{Number: 20, Name: "repost of"}, FamilyPost)
 	FieldThread        = field(Field{Number: 21, Name: "thread"}, FamilyPost) // of a reply: the id of the thread's root post
-	_                  = field(Field{Number: FieldReplyPolicy, Name: "reply policy", Feature: MemberControls}, FamilyPost)
+	_                  = field(Field{Number: FieldReplyPolicy, Name: "reply policy"}, FamilyPost)
 	FieldImported      = field(Field{Number: 32, Name: "imported"}, FamilyPost)
 	FieldQuotePolicy   = field(Field{Number: 39, Name: "quote policy"}, FamilyPost)
 	FieldQuoteRevoked  = field(Field{Number: 40, Name: "quote revoked"}, FamilyPost)    // FieldQuote is then empty
-	FieldHasQuotes     = field(Field{Number: 41, Name: "has quotes"}, FamilyPost)       // the post has had a counted quote at some time
+	FieldHasQuotes     = field(Field{Number: 41, Name: "has quotes"}, FamilyPost)       // only in old rows
 	FieldPreview       = field(Field{Number: 57, Name: "link preview"}, FamilyPost)     // see FetchedPreview
 	FieldMediaDetails  = field(Field{Number: 59, Name: "details of media"}, FamilyPost) // of each file, what FieldMedia has no place for
 	FieldLocalOnly     = field(Field{Number: 71, Name: "local-only"}, FamilyPost, FamilyAuthorPost)
@@ -55,11 +55,13 @@ var (
 	FieldMentions    = field(Field{Number: 21, Name: "mentions"}, FamilyAuthorPost)
 	FieldReplyTo     = field(Field{Number: 22, Name: "reply to"}, FamilyAuthorPost)
 	FieldReplyAuthor = field(Field{Number: 23, Name: "author of the parent post"}, FamilyAuthorPost)
-	FieldUndecided   = field(Field{Number: 24, Name: "widest visibility"}, FamilyAuthorPost)                                         // see Undecided
-	FieldMayBeLocal  = field(Field{Number: 25, Name: "awaits the default for local-only", Feature: safeAdditions}, FamilyAuthorPost) // the post gets its author's default for local-only, which could not be read
-	FieldQuoted      = field(Field{Number: 30, Name: "quoted post"}, FamilyAuthorPost)
-	FieldHasLink     = field(Field{Number: 58, Name: "has a link"}, FamilyAuthorPost) // the original text has a link that can get a card
-	FieldIsRepost    = field(Field{Number: 76, Name: "repost"}, FamilyAuthorPost)     // while the community federates
+	FieldUndecided   = field(Field{Number: 24, Name: "widest visibility"}, FamilyAuthorPost) // see Undecided
+	// The post gets its author's default for local-only, which could not be read.
+	FieldMayBeLocal = field(Field{Number: 25, Name: "awaits the default for local-only"}, FamilyAuthorPost)
+	FieldQuoted     = field(Field{Number: 30, Name: "quoted post"}, FamilyAuthorPost)
+	// The original text has a link that can get a card.
+	FieldHasLink  = field(Field{Number: 58, Name: "has a link"}, FamilyAuthorPost)
+	FieldIsRepost = field(Field{Number: 76, Name: "repost"}, FamilyAuthorPost) // while the community federates
 
 	FamilyEdit = family(Kind{Number: 27, Name: "edits", Key: Parts{postID("post"), label("edit")},
 		Origin: source, Lifetime: withPost, Handler: leader, Stream: store.Announced,
@@ -71,7 +73,7 @@ var (
 	FieldEditTags       = field(Field{Number: 82, Name: "hashtags"}, FamilyEdit)         // the hashtags that were declared for its text
 
 	FamilyPendingMention = family(Kind{Number: 185, Name: "pending mentions", Key: Parts{postID("post"), label("name")},
-		Origin: source, Lifetime: withPost, Handler: nobody, Indexed: true, Feature: LateMentions,
+		Origin: source, Lifetime: withPost, Handler: nobody, Indexed: true,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
 
 	FamilyTagged = family(Kind{Number: 25, Name: "hashtag", Key: Parts{label("tag"), postID("post")},
@@ -79,7 +81,7 @@ var (
 	FamilyFollowedTag = family(Kind{Number: 29, Name: "followed hashtags", Key: Parts{userID("user"), label("tag")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Prefetched: true,
 		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral})
-	FieldTagSpelling = field(Field{Number: 1, Name: "spelling", Feature: safeAdditions}, FamilyFollowedTag) // on a server that was taken over
+	FieldTagSpelling = field(Field{Number: 1, Name: "spelling"}, FamilyFollowedTag) // on a server that was taken over
 
 	FamilyMentioned = family(Kind{Number: 26, Name: "mentions", Key: Parts{userID("user"), postID("post")},
 		Origin: causedBy(FamilyAuthorPost, FamilyEdit), Lifetime: withPost, Handler: leader, Cached: true,
@@ -127,11 +129,11 @@ var (
 var (
 	// FamilyHiddenReply outlasts the reply, which an appeal or a restore can bring back.
 	FamilyHiddenReply = family(Kind{Number: 186, Name: "hidden replies", Key: Parts{userID("user"), label("reply")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true, Feature: MemberControls,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
 		Export: notExported("an import brings no replies"), Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Restricts})
 
 	FamilyAutoDelete = family(Kind{Number: 188, Name: "automatic deletion", Key: Parts{userID("user"), label("what")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Feature: MemberControls,
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
 		Export: notExported(deletesAgain), Restore: notRestored(deletesAgain), Feed: notFed(personal), Access: Neutral})
 )
 

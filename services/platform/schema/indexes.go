@@ -19,7 +19,7 @@ type Index struct {
 	From map[store.Family]rule
 	// Joins are the other families that its rules get: see dependents.
 	Joins []store.Family
-	// Computed is how many of the newest rows of each family it is computed from until StoredIndexes is enabled.
+	// Computed is how many of the newest rows of each family it is computed from until all nodes have built it.
 	// With IsSample they stand for all. If it is 0, the index must not be read until then.
 	Computed int
 	IsSample bool

@@ -10,9 +10,9 @@ import (
 
 const (
 	// Version is the cluster version once an upgrade to this build is finalized.
-	Version = 5
+	Version = 6
 	// PreviousVersion is that of the previous release.
-	PreviousVersion = 4
+	PreviousVersion = 5
 )
 
 // Feature is something that the previous release does not know. The zero value is one that it knows.
@@ -32,27 +32,12 @@ const (
 	written                 // the previous release ignores it, and nothing depends on its being there
 )
 
-// The features of Version.
-var (
-	ResetEndsAccess    = feature(Feature{Name: "password resets that also disable keys, webhooks and scheduled posts", Version: 5, Before: omitted})
-	SecurityAlerts     = feature(Feature{Name: "security alerts by email", Version: 5})
-	LocalOnlyDefault   = feature(Feature{Name: "local-only as a posting default", Version: 5})
-	RestrictModerators = feature(Feature{Name: "the setting restrict-moderators", Version: 5})
-	AccountRestore     = feature(Feature{Name: "restoring an account", Version: 5})
-	ServerTakeover     = feature(Feature{Name: "taking over a Mastodon server", Version: 5})
-	StoredIndexes      = feature(Feature{Name: "indexes that keep long lists and large counts fast", Version: 5})
-	ClusterSettings    = feature(Feature{Name: "settings that are stored in the cluster", Version: 5})
-	ModerationTools    = feature(Feature{Name: "purges, rules for sign-ups, actions with an end, disable and sensitive, and removing other things than posts", Version: 5})
-	MemberControls     = feature(Feature{Name: "reply policies, hidden replies and automatic deletion", Version: 5})
-	CaseRecords        = feature(Feature{Name: "evidence for appeals, mailbox blocks by suspension, and email and events for staff", Version: 5, Before: omitted})
-	SignInMethods      = feature(Feature{Name: "passkeys, single sign-on, and requiring a second factor of staff", Version: 5})
-	PublishedServers   = feature(Feature{Name: "publishing the known servers and the blocked domains", Version: 5})
-	LogoAndIcon        = feature(Feature{Name: "a logo and an app icon", Version: 5})
-	LinksAndVideos     = feature(Feature{Name: "verifying links in profiles, and converting videos", Version: 5, Before: omitted})
-	LateMentions       = feature(Feature{Name: "mentions of names that were unreachable", Version: 5, Before: omitted})
+// StoredIndexes is the reading of indexes from their owners' stored rows. Unlike other features it outlives its
+// release: it moves to Version whenever indexVersion rises.
+var StoredIndexes = feature(Feature{Name: "indexes that keep long lists and large counts fast", Version: 5})
 
-	safeAdditions = Feature{Version: 5, Before: written}
-)
+// settingFeatures has the community settings that the previous release does not know, by name.
+var settingFeatures = map[string]Feature{}
 
 var features []Feature
 
@@ -79,19 +64,7 @@ func (v ClusterVersion) Pending() (names []string) {
 }
 
 // SettingFeature returns the feature that a community setting needs, by its name.
-func SettingFeature(name string) Feature {
-	switch name {
-	case "restrict_moderators":
-		return RestrictModerators
-	case "require_email", "proof_of_work", "ip_days", "approval_when_unattended":
-		return ModerationTools
-	case "require_staff_two_factor", providerSetting:
-		return SignInMethods
-	case "publish_peers", "publish_blocks", "publish_block_reasons":
-		return PublishedServers
-	}
-	return Feature{}
-}
+func SettingFeature(name string) Feature { return settingFeatures[name] }
 
 // Accepts reports whether a row of a backup needs no feature that is not enabled yet.
 func (v ClusterVersion) Accepts(e store.Entry) bool {

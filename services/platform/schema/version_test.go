@@ -15,7 +15,7 @@ import (
 // something private.
 func TestWhatThePreviousReleaseDoesNotKnowDeclaresAFeature(t *testing.T) {
 	t.Parallel()
-	const released = "e06a0e7f" // changes only with PreviousVersion
+	const released = "dbb6cbef" // changes only with PreviousVersion
 	previous := schema.ClusterVersion(func() int { return schema.PreviousVersion })
 	var known []string
 	for family, k := range schema.Kinds() {

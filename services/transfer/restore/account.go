@@ -72,9 +72,6 @@ func (s *Service) RestoreAccount(ctx context.Context, in social.AccountRestore) 
 	if _, isID := social.SlotOf(in.Account); !isID || social.IsRemote(in.Account) {
 		return out, social.InvalidField("account", "must be the ID of a member")
 	}
-	if !s.Version.Enables(schema.AccountRestore) { // the previous release would use the webhooks and the address that this disables
-		return out, social.Errorf(social.Conflict, "an account can be restored only after the upgrade is finalized; finalize it first")
-	}
 	rows, err := plan.Decode(in.Rows)
 	if err != nil {
 		return out, err

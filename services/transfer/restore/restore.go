@@ -45,10 +45,9 @@ type Service struct {
 		EndHold(ctx context.Context, job store.Key, due time.Time, drop bool) (bool, error)
 	}
 	// Leads reports whether this node is the leader for a slot.
-	Leads   func(store.Slot) bool
-	Version schema.ClusterVersion
-	Now     func() time.Time
-	Log     *slog.Logger
+	Leads func(store.Slot) bool
+	Now   func() time.Time
+	Log   *slog.Logger
 }
 
 // sweepEvery is the time between two looks for expired schema.Ties.

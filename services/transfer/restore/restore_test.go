@@ -44,11 +44,3 @@ func TestTheTiesOfADeletedAccountAreKeptFor30Days(t *testing.T) {
 		}
 	})
 }
-
-func TestAnAccountIsNotRestoredDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	s := &restore.Service{Version: func() int { return schema.PreviousVersion }}
-	if _, err := s.RestoreAccount(t.Context(), social.AccountRestore{Step: social.RestoreBegin, Account: social.NewID(7, time.Now())}); social.KindOf(err) != social.Conflict {
-		t.Errorf("got %v, want a conflict", err)
-	}
-}

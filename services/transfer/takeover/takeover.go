@@ -151,8 +151,6 @@ func (s *Service) checkTarget(ctx context.Context, t schema.Takeover, b Begin) e
 	switch {
 	case err != nil:
 		return err
-	case !s.Policy.Version.Enables(schema.ServerTakeover):
-		return social.ErrUpgrading
 	case s.Policy.OwnDomain() != b.Domain:
 		return social.Errorf(social.Conflict, "this node's --public-url is %q, but the other server is at https://%s; start all nodes with --public-url https://%[2]s", s.Policy.PublicURL, b.Domain)
 	case settings.FederationDomain != "" && settings.FederationDomain != b.Domain:
