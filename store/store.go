@@ -80,7 +80,7 @@ type IndexRange struct {
 	// KeysOnly says that the caller does not read the rows' values and fields, so they may be left out.
 	KeysOnly bool `cbor:",omitempty"`
 	// Public selects the rows that anybody may list. They have an index of their own, so that no number
-	// of other rows can crowd them out. Owners with wire 4 or less return the other rows too.
+	// of other rows can crowd them out.
 	Public bool `cbor:",omitempty"`
 }
 

@@ -72,7 +72,8 @@ func fetchUpgrade(c *console) (client.Upgrade, error) {
 	case err != nil:
 		return client.Upgrade{}, c.withAdvice(err)
 	case h.Upgrade == nil:
-		return client.Upgrade{}, &hinted{errors.New("this node still runs the previous release"), "upgrade it, or ask an upgraded node with --node URL"}
+		tooOld := errors.New("this node is too old to have a cluster version")
+		return client.Upgrade{}, &hinted{tooOld, "upgrade it, or ask an upgraded node with --node URL"}
 	default:
 		return *h.Upgrade, nil
 	}

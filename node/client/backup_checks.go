@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"io"
-	"net/http"
 	"slices"
 
 	"grapevine/node/apitypes"
@@ -96,8 +95,5 @@ func (c *Client) CheckSecret(ctx context.Context, file io.ReadSeeker) (out Secre
 		out.Unreadable = Unreadable{} // it cannot be counted before those are restored
 	}
 	out.Differs = out.Needs != "" || out.Unreadable != Unreadable{}
-	if StatusOf(err) == http.StatusUnprocessableEntity { // the previous release cannot count
-		err = nil
-	}
 	return out, err
 }

@@ -83,7 +83,7 @@ func (s *Server) Issue(in apitypes.NewJoinToken) (apitypes.JoinToken, error) {
 	for _, m := range s.cfg.Members.Members() {
 		if m.ID == self {
 			t.Addrs = slices.Insert(t.Addrs, 0, m.Addrs.Gossip)
-		} else if m.Alive && !m.Edge && !m.Older {
+		} else if m.Alive && !m.Edge {
 			t.Addrs = append(t.Addrs, m.Addrs.Gossip)
 		}
 	}

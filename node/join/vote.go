@@ -78,9 +78,6 @@ func (s *Server) propose(ctx context.Context, node p2p.NodeID, proposal []byte) 
 		return p2p.ErrUnreachable
 	}
 	first, err := s.cfg.Transport.Call(ctx, node, protoVote, proposal)
-	if errors.As(err, new(*p2p.RemoteError)) { // the previous release lacks the protocol
-		return nil
-	}
 	if err == nil && !bytes.Equal(first, proposal) {
 		return errUsed
 	}

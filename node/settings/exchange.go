@@ -59,7 +59,7 @@ func (s *Store) exchange(ctx context.Context, members []p2p.Member) (failed []p2
 	done := make([]bool, len(members))
 	var calls sync.WaitGroup
 	for i, m := range members {
-		if done[i] = m.ID == s.cfg.Transport.Self() || m.Older; !done[i] && m.Alive {
+		if done[i] = m.ID == s.cfg.Transport.Self(); !done[i] && m.Alive {
 			calls.Go(func() {
 				reply, err := s.cfg.Transport.Call(ctx, m.ID, protocol, request)
 				done[i] = err == nil && s.merge(reply) == nil

@@ -96,7 +96,7 @@ func (s *Swim) askWitnesses(own netip.AddrPort) []addressAnswer {
 	members := s.Members()
 	for _, i := range rand.Perm(len(members)) {
 		switch m := members[i]; {
-		case m.ID == s.cfg.Self || m.Older || m.Refused:
+		case m.ID == s.cfg.Self || m.Refused:
 		case m.Alive:
 			alive = append(alive, m.Addrs.Gossip)
 		default:

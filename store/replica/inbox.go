@@ -17,7 +17,6 @@ const Wire = 6
 const (
 	protoBundle    = "replica/bundle/4" // one-way: batches and acknowledgements, see encodeBundle
 	protoWrite     = "replica/write/6"  // a write for its coordinator -> receipt
-	protoWrite5    = "replica/write/5"  // the same, as the previous release sends most writes
 	protoWrites    = "replica/writes/4" // writes of any partitions -> which were applied
 	protoPush      = "replica/push"     // batch -> nothing, when durable
 	protoHold      = "replica/hold"     // batch -> nothing, when kept for unreachable owners

@@ -304,7 +304,6 @@ func (s *Store) register() {
 	handle(s, protoFlush, s.publisher.HandleFlush)
 	handle(s, protoFlushAfter, s.handleFlushAfter)
 	handle(s, protoWrite, unlessDraining(s, s.handleWrite))
-	handle(s, protoWrite5, unlessDraining(s, s.handleWrite))
 	handle(s, protoWrites, unlessDraining(s, s.handleWrites))
 	handle(s, protoRestore, backupHost{s}.handleRestore)
 }

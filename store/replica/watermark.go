@@ -31,7 +31,7 @@ func (s *Store) handleWatermark(_ context.Context, _ p2p.NodeID, request waterma
 	return watermarkReply{report, s.publisher.After(request.Position)}, nil
 }
 
-// silenceTime is how long a peer that has not sent its report in time, or runs the previous release, is not asked.
+// silenceTime is how long a peer that has not sent its report in time, or is not serving, is not asked.
 const silenceTime = 2 * time.Second
 
 // runWatermarks asks all reachable peers in each round, since edge nodes choose IDs too.

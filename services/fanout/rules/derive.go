@@ -107,8 +107,6 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.edit(ctx, owner, other, row)
 	case schema.FamilyRepost:
 		return d.repostArrived(ctx, store.Entry{Key: k, Row: row})
-	case schema.FamilyCountedQuote:
-		return d.quoteCounted(ctx, owner, row)
 	case schema.FamilyRevokedQuote:
 		return d.add(ctx, present(schema.Quote(other, owner), false), present(schema.CountedQuote(other, owner), false))
 	case schema.FamilyRevoked, schema.FamilyPush:

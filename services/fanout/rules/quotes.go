@@ -9,7 +9,7 @@ import (
 )
 
 // A quote has a row under the post that it quotes, and a second one if anyone may read it. The second
-// rows are the post's count. The previous release reads that count only for posts with schema.FieldHasQuotes.
+// rows are the post's count.
 
 // quoteRows returns the mutations that make both rows match a quoting post, given its author post row.
 func (d *derivation) quoteRows(author, id string, row crdt.Row, listed bool) (quote, counted store.Mutation, err error) {
@@ -50,16 +50,4 @@ func (d *derivation) recountQuotes(ctx context.Context, user string) error {
 		}
 		return d.add(ctx, counted)
 	})
-}
-
-// quoteCounted flags a post when its first counted quote arrives.
-func (d *derivation) quoteCounted(ctx context.Context, id string, counted crdt.Row) error {
-	if !counted.Exists() {
-		return nil
-	}
-	post, err := d.getFromAnyOwner(schema.Post(id))
-	if err != nil || !post.Exists() || schema.IsSet(post, schema.FieldHasQuotes) {
-		return err
-	}
-	return d.add(ctx, store.Mutation{Key: schema.Post(id), Op: store.Update, Fields: []store.FieldValue{schema.Flag(schema.FieldHasQuotes, true)}})
 }

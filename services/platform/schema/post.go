@@ -51,7 +51,7 @@ func AutoDelete(user string) store.Key { return pair(FamilyAutoDelete, user, "po
 // Quote is the key of a quoting post, under the post that it quotes.
 func Quote(post, quote string) store.Key { return pair(FamilyQuote, post, quote) }
 
-// CountedQuote is like Quote, for the quotes that anyone may read. The quoted post has FieldHasQuotes.
+// CountedQuote is like Quote, for the quotes that anyone may read.
 func CountedQuote(post, quote string) store.Key { return pair(FamilyCountedQuote, post, quote) }
 
 // RevokedQuote is the key that records that the author of a post has revoked a quote of it. The
