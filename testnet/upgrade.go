@@ -13,17 +13,21 @@ import (
 )
 
 // latestRelease is the commit from which clusters are upgraded to this build, unless -from names another.
-const latestRelease = "4a6723c0bc23"
+const latestRelease = "8d914d9fb2eb"
 
 // upgradeOptions are the flags of the verb upgrade.
 type upgradeOptions struct {
 	from     string
+	fromBin  string
 	between  time.Duration
 	together bool
+	held     bool
 }
 
 func upgradeFlags(f *flag.FlagSet, o *options) {
 	f.StringVar(&o.upgrade.from, "from", latestRelease, "build the earlier program from this `commit`")
+	f.StringVar(&o.upgrade.fromBin, "from-bin", "", "use this `program` as the earlier version instead of building it")
+	f.BoolVar(&o.upgrade.held, "held", false, "start from a cluster that still holds the upgrade to the earlier version")
 	f.BoolVar(&o.upgrade.together, "together", false, "stop all nodes and upgrade them together, which works from any release")
 	f.IntVar(&o.nodes, "n", 5, "number of nodes; with more than three, some forward what they do not own")
 	f.DurationVar(&o.upgrade.between, "between", 10*time.Second, "how long the load runs with each mix of builds")
@@ -41,16 +45,26 @@ func runUpgrade(ctx context.Context, o *options) error {
 	return o.inDir(ctx, func(dir, to string) error { return upgradeIn(ctx, o, dir, to) })
 }
 
-func upgradeIn(ctx context.Context, o *options, dir, to string) error {
+// earlierProgram returns the program to upgrade from, and what to call it.
+func earlierProgram(ctx context.Context, o *options, dir string) (path, name string, err error) {
+	if o.upgrade.fromBin != "" {
+		path, err = filepath.Abs(o.upgrade.fromBin)
+		return path, path, err
+	}
 	fmt.Fprintf(o.stderr, "building cmd/grapevine of %s\n", o.upgrade.from)
-	from := filepath.Join(dir, "grapevine-earlier")
-	commit, err := cluster.BuildCommit(ctx, o.upgrade.from, from)
+	path = filepath.Join(dir, "grapevine-earlier")
+	name, err = cluster.BuildCommit(ctx, o.upgrade.from, path)
+	return path, name, err
+}
+
+func upgradeIn(ctx context.Context, o *options, dir, to string) error {
+	from, name, err := earlierProgram(ctx, o, dir)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(o.stdout, "from %s to %s\n", commit, to)
+	fmt.Fprintf(o.stdout, "from %s to %s\n", name, to)
 	return conclude(o, dir)(torture.Upgrade(ctx, torture.UpgradeConfig{
 		Config: torture.Config{Seed: o.seed, Nodes: o.nodes, Rate: o.torture.rate, Dir: dir, Binary: from, Out: o.stdout},
-		To:     to, Between: o.upgrade.between, Together: o.upgrade.together,
+		To:     to, Between: o.upgrade.between, Together: o.upgrade.together, Held: o.upgrade.held,
 	}))
 }

@@ -12,10 +12,8 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/ops/loadgen"
 	"grapevine/p2p"
+	"grapevine/services/platform/schema"
 )
-
-// previousWire is the wire format of the previous release. Builds with a lower one are refused.
-const previousWire = 6
 
 // together stops all nodes under load, and starts them all with the later build. If the earlier build
 // is too old for a rolling upgrade, it also checks that the later one does not start beside it.
@@ -24,7 +22,7 @@ func (u *upgrade) together(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("torture: formats of the earlier build: %w", err)
 	}
-	tooOld := health.Formats.Wire < previousWire
+	tooOld := health.Formats.Data < schema.PreviousVersion
 	if err := u.rig.stop(1); err != nil {
 		return err
 	}
@@ -58,6 +56,12 @@ func (u *upgrade) expectRefusedStart(ctx context.Context) error {
 		return errors.New("torture: node 1 started among nodes that are too old")
 	case !strings.Contains(err.Error(), "To do: "+p2p.UpgradeAdvice):
 		return fmt.Errorf("torture: node 1 does not say how to upgrade: %w", err)
+	}
+	switch format, err := u.formatOf(1); {
+	case err != nil:
+		return err
+	case format >= schema.PreviousVersion:
+		return fmt.Errorf("torture: the refused start has raised node 1 to format %d, which shuts out its cluster", format)
 	}
 	u.say("node 1 refuses to run the later build among the others")
 	return nil

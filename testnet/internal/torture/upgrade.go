@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/services/platform/schema"
 	"grapevine/testnet/internal/people"
 )
 
@@ -23,7 +25,12 @@ type UpgradeConfig struct {
 	Between time.Duration
 	// Together stops all nodes at once instead of one after another.
 	Together bool
+	// Held leaves the earlier build's own upgrade unfinalized, so that its directories have the format before its own.
+	Held bool
 }
+
+// holdUpgrade is the variable that keeps a node from finalizing.
+const holdUpgrade = "GRAPEVINE_HOLD_UPGRADE=true"
 
 // upgrade is an upgrade in progress.
 type upgrade struct {
@@ -47,6 +54,7 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	u.mayHaveBacklog = true
 	u.load.textOnly.Store(true)
 	restart := u.roll
+	var laterEnv []string
 	if cfg.Together {
 		restart = u.together
 	} else {
@@ -55,7 +63,10 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 			return nil, fmt.Errorf("torture: %w", err)
 		}
 		defer u.peer.Close()
-		u.env = append(u.peer.env(), "GRAPEVINE_HOLD_UPGRADE=true")
+		u.env, laterEnv = u.peer.env(), append(u.peer.env(), holdUpgrade)
+	}
+	if cfg.Held {
+		u.env = append(u.env, holdUpgrade)
 	}
 	return u.perform(ctx, func(ctx context.Context) error {
 		if err := u.keepTokens(ctx); err != nil {
@@ -64,6 +75,10 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 		if err := u.mix(ctx, 0, false); err != nil || !u.report.OK() {
 			return err
 		}
+		if err := u.checkStartingPoint(ctx, cfg.Held); err != nil {
+			return err
+		}
+		u.cluster.Env = laterEnv
 		if err := u.cluster.Use(u.to); err != nil {
 			return err
 		}
@@ -72,6 +87,46 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 		}
 		return u.checkErrors()
 	})
+}
+
+// checkStartingPoint checks that the earlier build has finalized its own upgrade, unless it is to hold it.
+func (u *upgrade) checkStartingPoint(ctx context.Context, wantHeld bool) error {
+	for _, n := range u.load.nodes.All() {
+		health, err := n.Health(ctx)
+		if err != nil {
+			return fmt.Errorf("torture: cluster version of node %d: %w", n.Index, err)
+		}
+		if isHeld := health.Upgrade != nil && !health.Upgrade.Finalized; isHeld != wantHeld {
+			return fmt.Errorf("torture: node %d of the earlier build holds an upgrade: %t, want %t", n.Index, isHeld, wantHeld)
+		}
+	}
+	return nil
+}
+
+// checkHeld checks that the directories of both builds have the previous release's format, whatever they began with.
+func (u *upgrade) checkHeld() error {
+	for index := 1; index <= u.Nodes; index++ {
+		format, err := u.formatOf(index)
+		if err != nil {
+			return err
+		}
+		if format != schema.PreviousVersion {
+			return fmt.Errorf("torture: node %d has format %d, want %d", index, format, schema.PreviousVersion)
+		}
+	}
+	return nil
+}
+
+// formatOf returns the format of a node's data directory.
+func (u *upgrade) formatOf(index int) (format int, _ error) {
+	text, err := os.ReadFile(filepath.Join(u.cluster.DataDir(index), "format"))
+	if err == nil {
+		_, err = fmt.Sscan(string(text), &format)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("torture: format of node %d: %w", index, err)
+	}
+	return format, nil
 }
 
 // roll upgrades the nodes one by one, takes them back, upgrades them again and finalizes. It checks each mix of builds.
@@ -86,6 +141,9 @@ func (u *upgrade) roll(ctx context.Context) error {
 				return fmt.Errorf("torture: node %d %s: %w", index, step.name, err)
 			}
 			if err := u.mix(ctx, index, index == u.Nodes); err != nil || !u.report.OK() {
+				return err
+			}
+			if err := u.checkHeld(); err != nil {
 				return err
 			}
 		}
