@@ -22,19 +22,26 @@ func Formats() apitypes.Formats {
 	return apitypes.Formats{Data: DataFormat, Wire: replica.Wire, Rules: rules.Version}
 }
 
-// Version returns the module's version and, if known, the commit it was built from.
+// Release is the version number of the release that this code is, or will become. The packages take it from the
+// program, and a test compares it with docs/upgrading.md.
+const Release = "0.7.0"
+
+// Version returns Release and, if known, the commit that the program was built from.
 func Version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
-	v := info.Main.Version
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" && len(s.Value) >= 12 {
-			v += " " + s.Value[:12]
+	settings := map[string]string{}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			settings[s.Key] = s.Value
 		}
 	}
-	return v
+	switch commit := settings["vcs.revision"]; {
+	case commit == "":
+		return Release
+	case settings["vcs.modified"] == "true":
+		return fmt.Sprintf("%s %.12s+dirty", Release, commit)
+	default:
+		return fmt.Sprintf("%s %.12s", Release, commit)
+	}
 }
 
 // trackVersion must precede openStore.

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -177,6 +178,9 @@ func (r statusReport) print(c *console) {
 	for _, n := range r.Notes {
 		fmt.Fprintf(c.out, "\nNote: %s\n", n)
 	}
+	if versions := r.versions(); len(versions) > 0 {
+		fmt.Fprintf(c.out, "\nVersion: %s", strings.Join(versions, ", "))
+	}
 	if u := r.Upgrade; u != nil && u.Finalized {
 		fmt.Fprintf(c.out, "\nCluster version: %d, finalized", u.Version)
 	}
@@ -185,6 +189,16 @@ func (r statusReport) print(c *console) {
 	} else {
 		fmt.Fprintf(c.out, "\nSafe to restart the next node: no, because %s\n", strings.Join(r.WhyNot, "; "))
 	}
+}
+
+// versions returns those of the nodes that answer, each once.
+func (r statusReport) versions() (all []string) {
+	for _, n := range r.Nodes {
+		if n.Version != "" && !slices.Contains(all, n.Version) {
+			all = append(all, n.Version)
+		}
+	}
+	return all
 }
 
 func uptime(seconds float64) string {

@@ -114,7 +114,7 @@ func (c *call) streamingURL() string { return "ws" + strings.TrimPrefix(c.base, 
 // release returns the program's version, without the commit.
 func (f *Front) release() string {
 	version, _, _ := strings.Cut(f.Version, " ")
-	return cmp.Or(strings.Trim(version, "v()"), "devel")
+	return cmp.Or(version, "devel")
 }
 
 func (f *Front) compatibleVersion() string {
