@@ -140,7 +140,9 @@ func TestAFullNodeLetsAnotherJoinAndHandsItsDataOver(t *testing.T) {
 	first := lan.addHost("10.0.0.11", "8g").install("weight: auto")
 	lan.addHost("10.0.0.12", "16g").install("weight: auto", "join-token: "+first.joinToken())
 	full := lan.addHost("10.0.0.13", "400m").install("join-token: " + first.joinToken())
-	full.run("! cat /dev/zero > /var/lib/log")
+	// Take only what is free now. A program that writes until it fails may also take the space of the ballast,
+	// which the node gives up just before.
+	full.run("head -c $(df -B1 --output=avail /var/lib | tail -n 1) /dev/zero > /var/lib/log; test -s /var/lib/log")
 	first.run(`curl -fsS 127.0.0.1:7400/v1/users -H 'Content-Type: application/json' -d '{"username":"ada","password":"correct horse"}'`)
 	first.until("grapevine status" + packageData + " | grep 'join-token.*--weight 0'")
 
