@@ -35,26 +35,33 @@ const WaitTimeout = 40 * time.Second
 // which has no windows to draw and so takes half the time.
 func Chromium(t testing.TB) context.Context {
 	t.Helper()
+	return ChromiumWith(t, WideFonts)
+}
+
+// ChromiumWith is like Chromium, with other fonts.
+func ChromiumWith(t testing.TB, fonts Fonts) context.Context {
+	t.Helper()
 	path, err := exec.LookPath("chromium-headless-shell")
 	if err != nil {
-		return FullChromium(t)
+		return startBrowser(t, testenv.Program(t, "chromium"), fonts)
 	}
 	if _, isBenchmark := t.(*testing.B); isBenchmark || *shots != "" {
-		return startBrowser(t, path)
+		return startBrowser(t, path, fonts)
 	}
 	// Tests need frames and layout, but no pixels. Without memory for tiles, the browser rasterizes none.
-	return startBrowser(t, path, chromedp.Flag("force-gpu-mem-available-mb", "0"))
+	return startBrowser(t, path, fonts, chromedp.Flag("force-gpu-mem-available-mb", "0"))
 }
 
 // FullChromium starts a browser that can also install apps and show notifications.
 func FullChromium(t testing.TB) context.Context {
 	t.Helper()
-	return startBrowser(t, testenv.Program(t, "chromium"))
+	return startBrowser(t, testenv.Program(t, "chromium"), WideFonts)
 }
 
-func startBrowser(t testing.TB, path string, options ...chromedp.ExecAllocatorOption) context.Context {
+func startBrowser(t testing.TB, path string, fonts Fonts, options ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
 	testenv.RequireFull(t)
+	options = append(options, fonts.option(t))
 	options = append(options, chromedp.ExecPath(path), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1400, 900),
 		chromedp.NoFirstRun, chromedp.UserDataDir(t.TempDir()), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-sync", true),
 		chromedp.Flag("disable-background-networking", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("ignore-certificate-errors", true),

@@ -59,9 +59,9 @@ var dashboard = map[string]string{
 }
 
 // adminPage opens the app for an admin who has written one post, and also has the operator token.
-func adminPage(t *testing.T) *browsertest.Tab {
+func adminPage(t *testing.T, fonts browsertest.Fonts) *browsertest.Tab {
 	t.Helper()
-	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: browsertest.NewCluster(t, 1)}
+	s := &browsertest.Fixture{Browser: browsertest.ChromiumWith(t, fonts), Cluster: browsertest.NewCluster(t, 1)}
 	a := s.Admin(t, "ada")
 	a.Post("To be read by @ada #aloud")
 	p := s.Page(a, "/home")
@@ -91,7 +91,7 @@ func checkOutline(p *browsertest.Tab, what string) {
 
 func TestEveryViewIsAccessibleAtAllWidths(t *testing.T) {
 	t.Parallel()
-	p := adminPage(t)
+	p := adminPage(t, browsertest.WideFonts)
 	for _, path := range slices.Concat(views, slices.Sorted(maps.Keys(dashboard))) {
 		openView(p, path)
 		p.Visible(cmp.Or(dashboard[path], "main h1"))
@@ -109,7 +109,17 @@ const english = `[...document.querySelectorAll('#app *')].filter(n => !n.closest
 // German has the longest words, and Arabic mirrors the layout.
 func TestEveryViewIsTranslatedAndFits(t *testing.T) {
 	t.Parallel()
-	p := adminPage(t)
+	for name, fonts := range map[string]browsertest.Fonts{
+		"wide": browsertest.WideFonts, "bold": browsertest.BoldFonts, "tall": browsertest.TallFonts,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			checkTranslations(t, adminPage(t, fonts))
+		})
+	}
+}
+
+func checkTranslations(t *testing.T, p *browsertest.Tab) {
 	for _, c := range []struct{ language, direction, settings string }{{"de", "ltr", "Einstellungen"}, {"ar", "rtl", "الإعدادات"}} {
 		p.Run(`localStorage.setItem('language', '` + c.language + `')`)
 		p.Reload()
