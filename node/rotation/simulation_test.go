@@ -237,7 +237,7 @@ func TestAnyScheduleOfFaultsEndsWithOneSecretAndCutsNoNodeOff(t *testing.T) {
 }
 
 func TestTheSimulationDetectsARotationThatDoesNotWait(t *testing.T) {
-	testenv.RequireLong(t)
+	testenv.RequireFull(t)
 	cmd := exec.CommandContext(t.Context(), "go", "test", "-tags", "mutation", "-run", "TestAnySchedule", "-failfast", ".")
 	cmd.Env = append(os.Environ(), "GRAPEVINE_MUTATION="+string(fault.SwitchEarly))
 	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), "are cut off from each other") {

@@ -1,9 +1,13 @@
 package host
 
 import (
+	"maps"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"grapevine/testnet/internal/simulation"
@@ -12,7 +16,6 @@ import (
 
 func newHost(t *testing.T, cfg Config) *Host {
 	t.Helper()
-	testenv.RequireLong(t) // it builds the whole program again
 	cfg.Dir = t.TempDir()
 	h, err := New(t.Context(), cfg)
 	if err != nil {
@@ -26,22 +29,60 @@ func newHost(t *testing.T, cfg Config) *Host {
 	return h
 }
 
-func TestRunIsDeterministic(t *testing.T) {
+// The subtests share one build, which takes longer than they do.
+func TestTheDeterministicBuild(t *testing.T) {
+	testenv.RequireFull(t)
 	t.Parallel()
-	h := newHost(t, Config{})
-	for _, seed := range []uint64{5, 6} {
-		job := simulation.Job{Schedule: simulation.NewSchedule(seed), Trace: true, Verbose: true}
-		_, first, err := h.Run(t.Context(), job, "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, again, err := h.Run(t.Context(), job, "")
-		if err != nil || first != again {
-			t.Errorf("seed %d: two accounts of one schedule, of %d and %d bytes, %v", seed, len(first), len(again), err)
-		}
-		if strings.Count(first, "\n") < len(job.Schedule.Acts) {
-			t.Errorf("seed %d: an account of %d lines", seed, strings.Count(first, "\n"))
-		}
+	h := newHost(t, Config{Mutations: true})
+	t.Run("repeats a short run", func(t *testing.T) {
+		t.Parallel()
+		checkRepeats(t, h, knownSchedules["skip-late-posts"])
+	})
+	t.Run("repeats random runs", func(t *testing.T) {
+		testenv.RequireLong(t)
+		t.Parallel()
+		checkRepeats(t, h, simulation.NewSchedule(5))
+		checkRepeats(t, h, simulation.NewSchedule(6))
+	})
+	for mutation, schedule := range knownSchedules {
+		t.Run("detects "+mutation, func(t *testing.T) {
+			t.Parallel()
+			result, _, err := h.Run(t.Context(), simulation.Job{Schedule: schedule}, mutation)
+			if err != nil || result.Failure == nil || result.Failure.Invariant == simulation.NoPanic {
+				t.Errorf("got %+v, %v; want a checker to notice the fault", result.Failure, err)
+			}
+		})
+	}
+}
+
+// checkRepeats requires two runs of a schedule to pass, with the same trace to the byte.
+func checkRepeats(t *testing.T, h *Host, schedule simulation.Schedule) {
+	t.Helper()
+	job := simulation.Job{Schedule: schedule, Trace: true, Verbose: true}
+	result, first, err := h.Run(t.Context(), job, "")
+	if err != nil || result.Failure != nil {
+		t.Fatalf("%+v, %v", result.Failure, err)
+	}
+	if _, again, err := h.Run(t.Context(), job, ""); err != nil || first != again {
+		t.Errorf("two traces of one schedule, of %d and %d bytes, %v", len(first), len(again), err)
+	}
+	if lines := strings.Count(first, "\n"); lines < len(schedule.Acts) {
+		t.Errorf("a trace of only %d lines", lines)
+	}
+}
+
+func TestKnownSchedulesPassWithoutTheirFaults(t *testing.T) {
+	testenv.TakesLong(t)
+	t.Parallel()
+	for mutation, schedule := range knownSchedules {
+		t.Run(mutation, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				if failure := simulation.Run(schedule, nil, false).Failure; failure != nil {
+					t.Errorf("%s: %s", failure.Invariant, failure.Detail)
+				}
+			})
+		})
 	}
 }
 
@@ -70,7 +111,8 @@ var mutations = []struct {
 	{"snapshot-keeps-absent", 600},
 }
 
-func TestSimulationDetectsMutations(t *testing.T) {
+func TestRandomSchedulesDetectMutations(t *testing.T) {
+	testenv.RequireLong(t)
 	t.Parallel()
 	h := newHost(t, Config{Mutations: true, Native: true})
 	for _, m := range mutations {
@@ -87,15 +129,25 @@ func TestSimulationDetectsMutations(t *testing.T) {
 			t.Errorf("%d seeds did not notice", m.seeds)
 		})
 	}
-	for mutation, schedule := range knownSchedules {
-		t.Run(mutation, func(t *testing.T) {
-			for mutation, noticed := range map[string]bool{"": false, mutation: true} {
-				result, _, err := h.Run(t.Context(), simulation.Job{Schedule: schedule}, mutation)
-				if err != nil || (result.Failure != nil) != noticed {
-					t.Errorf("with the fault %q: %+v, %v", mutation, result.Failure, err)
-				}
-			}
-		})
+}
+
+func TestEveryDeliberateFaultIsTried(t *testing.T) {
+	t.Parallel()
+	// These have simulations of their own, in node/ops/backups and node/rotation.
+	tried := []string{"sweep-during-backup", "reuse-any-block", "switch-early"}
+	tried = slices.AppendSeq(tried, maps.Keys(knownSchedules))
+	for _, m := range mutations {
+		tried = append(tried, m.name)
+	}
+	var declared []string
+	source := testenv.Must(os.ReadFile("../../../../store/fault/fault.go"))
+	for _, match := range regexp.MustCompile(`Name = "(.+?)"`).FindAllSubmatch(source, -1) {
+		declared = append(declared, string(match[1]))
+	}
+	slices.Sort(tried)
+	slices.Sort(declared)
+	if !slices.Equal(tried, declared) {
+		t.Errorf("the tests try %v, but store/fault declares %v", tried, declared)
 	}
 }
 
@@ -115,8 +167,12 @@ var knownSchedules = map[string]simulation.Schedule{
 		writeAndRead(),
 	)...),
 	// Gossip is lost, or repeated and late, while cached rows change.
-	"ignore-gaps":    {Seed: 1, Nodes: 5, MaxDelay: 5 * time.Millisecond, Loss: 0.4, Acts: changeCachedRows()},
-	"replay-batches": {Seed: 1, Nodes: 5, MaxDelay: 200 * time.Millisecond, Duplicate: 0.8, Acts: changeCachedRows()},
+	"ignore-gaps": {Seed: 1, Nodes: 5, MaxDelay: 5 * time.Millisecond, Loss: 0.4, Acts: changeCachedRows()},
+	"replay-batches": {
+		Seed: 1, Nodes: 5, MaxDelay: 200 * time.Millisecond, Duplicate: 0.8,
+		// Delays are random, so in some rounds no edit arrives after its row's removal.
+		Acts: slices.Repeat(append(changeCachedRows(), simulation.Action{Kind: "check"}), 5),
+	},
 	"keep-index-rows": onNodes(3,
 		simulation.Action{Kind: "sign-up", Node: 1, Session: 1}, simulation.Action{Kind: "sign-up", Node: 1, Session: 2},
 		simulation.Action{Kind: "follow", Node: 2, Session: 1, Row: 2, After: 2 * time.Second}, simulation.Action{Kind: "unfollow", Node: 2, Session: 1, Row: 2, After: time.Second},
@@ -136,20 +192,16 @@ var knownSchedules = map[string]simulation.Schedule{
 		{Kind: "remote-guest", Session: 1, Row: 1}, {Kind: "check"}, {Kind: "member-expel", Node: 1, Session: 1, Row: 1, N: 6},
 	}},
 	"skip-relay": onNodes(5, cutFromEachPair()...),
-	// The only node with a disk runs out of space, so follows wait in fan-out. It hands everything over and leaves between
-	// two of its attempts.
+	// When fan-out tries again depends on where the accounts are, which is random. So a second node does the same.
 	"drop-unfinished": onNodes(3, slices.Concat(
-		signUpAll(),
-		[]simulation.Action{{Kind: "check", After: time.Second}, {Kind: "lose-disk", Node: 2}, {Kind: "lose-disk", Node: 3}, {Kind: "quiet", N: 5}},
-		followAll(),
-		[]simulation.Action{{Kind: "full-disk", Node: 1}, {Kind: "restart", Node: 2, After: 16 * time.Second}, {Kind: "restart", Node: 3}, {Kind: "quiet", N: 1}},
-		eachRow("read", 1, 1), // meanwhile the simulation notices that both are members again
-		[]simulation.Action{{Kind: "free-disk", Node: 1}, {Kind: "leave", Node: 1}, {Kind: "heal", After: 1500 * time.Millisecond}},
+		signUpAll(), leaveDuringFanOut(2, "follow"), []simulation.Action{{Kind: "join"}}, leaveDuringFanOut(4, "unfollow"),
 	)...),
-	// The home node is stuck in a write, so that it hands a post to another owner.
+	// The home node is stuck in a write, so that it hands a post to another owner. It must still be stuck when it
+	// replies, about a second later.
 	"forget-session": inEveryOrder(func(home, _, _ int) []simulation.Action {
 		return append(eachRow("claim", home, 1), // so that it knows other owners to be quick
-			simulation.Action{Kind: "slow-disk", Node: home, N: 600, After: 500 * time.Millisecond}, simulation.Action{Kind: "put", Node: home, Session: 1, Row: 1},
+			simulation.Action{Kind: "slow-disk", Node: home, N: 1500, After: 500 * time.Millisecond},
+			simulation.Action{Kind: "put", Node: home, Session: 1, Row: 1},
 			simulation.Action{Kind: "app-post", Node: home, Peer: home, After: 300 * time.Millisecond})
 	}),
 	// The home node crashes after a write, which its successor has yet to commit.
@@ -242,10 +294,32 @@ func signUpAll() (actions []simulation.Action) {
 	return append(actions, simulation.Action{Kind: "quiet", N: 1})
 }
 
-// followAll returns actions in which they all follow each other.
-func followAll() (actions []simulation.Action) {
+// leaveDuringFanOut returns actions in which the only node with a disk runs out of space, so that follows or unfollows
+// wait in fan-out. It then hands everything to nodes 1 and 3, and leaves between two attempts. Its number must be
+// even: on other nodes a full disk keeps its reserve, which fan-out may use.
+func leaveDuringFanOut(node int, kind string) []simulation.Action {
+	const untilLongestBackoff = 22 * time.Second
+	return slices.Concat(
+		[]simulation.Action{
+			{Kind: "check", After: time.Second},
+			{Kind: "lose-disk", Node: 1}, {Kind: "lose-disk", Node: 3}, {Kind: "quiet", N: 5},
+		},
+		eachPair(kind, node),
+		[]simulation.Action{
+			{Kind: "full-disk", Node: node}, {Kind: "free-disk", Node: node, After: untilLongestBackoff},
+			{Kind: "restart", Node: 1}, {Kind: "restart", Node: 3}, {Kind: "quiet", N: 1},
+		},
+		eachRow("read", node, 1)[:2], // meanwhile the simulation notices that both are members again
+		[]simulation.Action{{Kind: "leave", Node: node}, {Kind: "heal", After: 1500 * time.Millisecond}},
+	)
+}
+
+// eachPair returns an action of one kind for each pair of the five people.
+func eachPair(kind string, node int) (actions []simulation.Action) {
 	for i := range 25 {
-		actions = append(actions, simulation.Action{Kind: "follow", Node: 1, Session: 1 + i/5, Row: 1 + i%5, After: 10 * time.Millisecond})
+		actions = append(actions, simulation.Action{
+			Kind: kind, Node: node, Session: 1 + i/5, Row: 1 + i%5, After: 10 * time.Millisecond,
+		})
 	}
 	return actions
 }
@@ -253,7 +327,7 @@ func followAll() (actions []simulation.Action) {
 // postAfterEachRestart returns actions in which each of five nodes in turn restarts. People who follow
 // each other post while it is down, and before anybody has subscribed to another owner.
 func postAfterEachRestart() []simulation.Action {
-	actions := slices.Concat(signUpAll(), followAll())
+	actions := slices.Concat(signUpAll(), eachPair("follow", 1))
 	for node := 1; node <= 5; node++ {
 		actions = append(actions, simulation.Action{Kind: "check", After: time.Second}, simulation.Action{Kind: "crash", Node: node, After: time.Second})
 		for person := 1; person <= 5; person++ {

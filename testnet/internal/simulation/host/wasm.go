@@ -9,9 +9,11 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"time"
 
 	"github.com/tetratelabs/wazero"
+	"github.com/tetratelabs/wazero/experimental"
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 	"github.com/tetratelabs/wazero/sys"
 
@@ -37,7 +39,7 @@ func compile(ctx context.Context, path, dir string) (*wasm, error) {
 	}
 	w.runtime = wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfigCompiler().WithCompilationCache(w.cache))
 	if _, err = wasi_snapshot_preview1.Instantiate(ctx, w.runtime); err == nil {
-		w.module, err = w.runtime.CompileModule(ctx, program)
+		w.module, err = w.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)), program)
 	}
 	if err != nil {
 		return nil, errors.Join(err, w.close(ctx))
