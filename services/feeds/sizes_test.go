@@ -214,5 +214,5 @@ func TestAPageOrACountCostsTheSameHoweverMuchIsLeftOut(t *testing.T) {
 
 func TestPagesAndCountsAreRightBeforeAnUpgradeIsFinalized(t *testing.T) {
 	t.Parallel()
-	rowsRead(t, 200, schema.PreviousVersion)
+	rowsRead(t, 200, schema.StoredIndexes.Version-1)
 }
