@@ -386,6 +386,7 @@ func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 // mustNameBrokenPart reports whether the problem must name the broken part. It need not for a
 // restore or an import, which read their file before they check the rest, nor where one of several
 // members is required or the other account must be followed, which the document cannot express.
+// Nor can it describe a valid credential, which only an authenticator makes.
 func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
 	if slices.Contains(map[string][]string{"add-passkey": {"credential"}, "get-passkey-ticket": {"credential"}, "ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason", "post"}, "moderate-reports": {"reason"}}[a.op.ID], field) {
 		return false
