@@ -3,6 +3,7 @@ package node_test
 import (
 	"bytes"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -272,13 +273,15 @@ func measureFault(tb testing.TB, s nodeFault, byHealth bool, during time.Duratio
 	return w.load(during)
 }
 
+var compareRouting = flag.Bool("compare", false, "also log the latencies without routing by health")
+
 func TestSlowNodeDoesNotSlowOthers(t *testing.T) {
 	testenv.TakesLong(t)
 	for _, s := range nodeFaults {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				if testing.Verbose() { // only for comparison
+				if *compareRouting {
 					blind := measureFault(t, s, false, 8*time.Second)
 					t.Logf("blindly: reads: %s; lists: %s; writes: %s", blind.reads, blind.lists, blind.writes)
 				}

@@ -111,9 +111,13 @@ func TestDocsHaveNoBrokenLinks(t *testing.T) {
 	if len(links) < 100 {
 		t.Fatalf("only %d links", len(links))
 	}
+	places := map[string]int{}
+	for _, id := range regexp.MustCompile(` id="([^"]*)"`).FindAllStringSubmatch(page, -1) {
+		places[id[1]]++
+	}
 	for _, l := range links {
-		if strings.Count(page, ` id="`+l[1]+`"`) != 1 {
-			t.Errorf("%s leads to %d places", l[1], strings.Count(page, ` id="`+l[1]+`"`))
+		if places[l[1]] != 1 {
+			t.Errorf("%s leads to %d places", l[1], places[l[1]])
 		}
 	}
 	decoder := xml.NewDecoder(strings.NewReader(page))
