@@ -3,6 +3,9 @@
 
 # The compiler and the linker spend less time collecting garbage; their output is the same.
 export GOFLAGS="${GOFLAGS:-} '-toolexec=env GOGC=400'"
+# From empty caches, most of the time goes into compiling. Nothing here needs debug information, and
+# the linter runs vet.
+GOFLAGS+=' -gcflags=all=-dwarf=false -vet=off'
 
 # step NAME COMMAND... runs a command, and prints how long it took.
 step() {
@@ -26,6 +29,6 @@ services_tested() {
 }
 
 # race PACKAGE... runs tests with the race detector. -short skips those that start other programs, which it
-# cannot see into, and long computations in one goroutine. Everything is compiled again for it, and that is faster without debug information.
+# cannot see into, and long computations in one goroutine.
 # Many tests wait, so one package more than there are processors runs at once, and none sleeps its default second at exit.
-race() { GORACE=atexit_sleep_ms=50 go test -p $(($(getconf _NPROCESSORS_ONLN) + 1)) -race -short -vet=off -gcflags=all=-dwarf=false -timeout 30m "$@"; }
+race() { GORACE=atexit_sleep_ms=50 go test -p $(($(getconf _NPROCESSORS_ONLN) + 1)) -race -short -timeout 30m "$@"; }

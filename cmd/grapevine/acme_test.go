@@ -48,7 +48,8 @@ func newACMESite(t *testing.T, lifetime time.Duration) *acmeSite {
 	t.Helper()
 	testenv.StartsProcesses(t)
 	t.Parallel()
-	s := &acmeSite{T: t, program: executable(t), ca: acmetest.Start(t, lifetime), secret: filepath.Join(t.TempDir(), "secret")}
+	secret := filepath.Join(t.TempDir(), "secret")
+	s := &acmeSite{T: t, program: executable(t), ca: acmetest.Start(t, lifetime), secret: secret}
 	s.check(os.WriteFile(s.secret, fmt.Appendf(nil, "%x", sha256.Sum256([]byte(t.Name()))), 0o600))
 	return s
 }

@@ -22,7 +22,8 @@ func TestMoreClientsThanFileDescriptorsAreAllServed(t *testing.T) {
 	t.Parallel()
 	const descriptors, clients = 256, 300
 	limited := filepath.Join(t.TempDir(), "limited")
-	if err := os.WriteFile(limited, fmt.Appendf(nil, "#!/bin/sh\nulimit -n %d\nexec %q \"$@\"\n", descriptors, executable(t)), 0o600); err != nil {
+	script := fmt.Appendf(nil, "#!/bin/sh\nulimit -n %d\nexec %q \"$@\"\n", descriptors, executable(t))
+	if err := os.WriteFile(limited, script, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	addr := startCommand(t, []string{"sh", limited}, "--posts-per-minute", "0").HTTP

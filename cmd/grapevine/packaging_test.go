@@ -115,7 +115,8 @@ func unitSetting(t *testing.T, name string) (values []string) {
 func TestSystemdRestartsACrashedNodeButNotOneWithInvalidSettings(t *testing.T) {
 	testenv.StartsProcesses(t)
 	t.Parallel()
-	service := slices.Concat([]string{"sh", "-c", `ulimit -c 0 && exec env "$@"`, "sh"}, unitSetting(t, "Environment"), []string{executable(t)})
+	withoutCore := []string{"sh", "-c", `ulimit -c 0 && exec env "$@"`, "sh"}
+	service := slices.Concat(withoutCore, unitSetting(t, "Environment"), []string{executable(t)})
 	restarts := func(ended *os.ProcessState) bool {
 		return !ended.Success() && !slices.Contains(unitSetting(t, "RestartPreventExitStatus"), strconv.Itoa(ended.ExitCode()))
 	}
