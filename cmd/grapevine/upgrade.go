@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"grapevine/node"
 	"grapevine/node/client"
 )
 
@@ -72,11 +73,30 @@ func fetchUpgrade(c *console) (client.Upgrade, error) {
 	case err != nil:
 		return client.Upgrade{}, c.withAdvice(err)
 	case h.Upgrade == nil:
-		tooOld := errors.New("this node is too old to have a cluster version")
-		return client.Upgrade{}, &hinted{tooOld, "upgrade it, or ask an upgraded node with --node URL"}
+		return client.Upgrade{}, notUpgraded()
+	case h.Upgrade.Target < node.DataFormat:
+		return *h.Upgrade, checkNoLaterUpgrade(c, *h.Upgrade)
 	default:
 		return *h.Upgrade, nil
 	}
+}
+
+// checkNoLaterUpgrade fails if another node runs a later release than the one that has answered, which knows only of
+// the upgrade to its own.
+func checkNoLaterUpgrade(c *console, answer client.Upgrade) error {
+	cluster, err := c.client.Status(c.ctx)
+	if err != nil {
+		return c.withAdvice(err)
+	}
+	if cluster.Upgrade != nil && cluster.Upgrade.Target > answer.Target {
+		return notUpgraded()
+	}
+	return nil
+}
+
+func notUpgraded() error {
+	const advice = "upgrade and restart it, or ask an upgraded node with --node URL"
+	return &hinted{errors.New("this node still runs an earlier release"), advice}
 }
 
 func printUpgrade(c *console, u client.Upgrade) error {
