@@ -1,7 +1,9 @@
 package main
 
 import (
+	"archive/tar"
 	"bufio"
+	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
@@ -66,6 +68,8 @@ func runScripts(t *testing.T, dir string, env ...string) {
 			"write":   write,
 			"written": written,
 			"signup":  signUp,
+
+			"list-tar": listTar,
 		},
 	})
 }
@@ -77,6 +81,20 @@ type subtest struct{}
 func needs(ts *testscript.TestScript, _ bool, args []string) {
 	for _, name := range args {
 		testenv.Program(ts.Value(subtest{}).(testing.TB), name)
+	}
+}
+
+// listTar prints the names in a .tar.gz file.
+func listTar(ts *testscript.TestScript, _ bool, args []string) {
+	unpacked, err := gzip.NewReader(strings.NewReader(ts.ReadFile(args[0])))
+	ts.Check(err)
+	for files := tar.NewReader(unpacked); ; {
+		header, err := files.Next()
+		if errors.Is(err, io.EOF) {
+			return
+		}
+		ts.Check(err)
+		fmt.Fprintln(ts.Stdout(), header.Name)
 	}
 }
 
