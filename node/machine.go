@@ -180,6 +180,10 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	if deps.Version, err = startingVersion(cfg.Data, format); err != nil {
 		return err
 	}
+	if deps.Version > format {
+		log.Warn("raised the cluster version to the lowest that this release supports; --hold-upgrade cannot hold that back",
+			"version", deps.Version)
+	}
 	if deps.Version == DataFormat {
 		m.swim.RefusePrevious()
 	}
