@@ -106,6 +106,20 @@ const english = `[...document.querySelectorAll('#app *')].filter(n => !n.closest
   .flatMap(n => [...[...n.childNodes].filter(c => c.nodeType === 3).map(c => c.data), n.title, n.ariaLabel, n.placeholder, n.alt])
   .filter(text => /\b([A-Z][a-z]+ [a-z]{2,}|[a-z]{2,} [a-z]{2,} [a-z]{2,})\b|\{\w+\}/.test(String(text ?? '').replace('To be read by', ''))).join('; ')`
 
+// brokenWords returns the words of the view's heading that are split over two lines.
+const brokenWords = `(() => {
+  const heading = document.querySelector('main h1'), range = document.createRange(), broken = [];
+  if (getComputedStyle(heading).clipPath !== 'none') return '';
+  for (const walker = document.createTreeWalker(heading, NodeFilter.SHOW_TEXT); walker.nextNode(); ) {
+    for (const word of walker.currentNode.data.matchAll(/\p{L}+/gu)) {
+      range.setStart(walker.currentNode, word.index);
+      range.setEnd(walker.currentNode, word.index + word[0].length);
+      if (new Set([...range.getClientRects()].map(line => line.top)).size > 1) broken.push(word[0]);
+    }
+  }
+  return broken.join(' ');
+})()`
+
 // German has the longest words, and Arabic mirrors the layout.
 func TestEveryViewIsTranslatedAndFits(t *testing.T) {
 	t.Parallel()
@@ -128,6 +142,10 @@ func checkTranslations(t *testing.T, p *browsertest.Tab) {
 			openView(p, path)
 			if found := p.Evaluate(english); c.language == "ar" && found != "" {
 				t.Errorf("%s is not translated: %s", path, found)
+			}
+			p.Do(chromedp.EmulateViewport(320, 800))
+			if found := p.Evaluate(brokenWords); found != "" {
+				t.Errorf("%s in %s: the heading breaks within %s", path, c.language, found)
 			}
 			p.CheckNothingClipped(path + " in " + c.language)
 		}
