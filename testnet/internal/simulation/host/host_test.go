@@ -299,17 +299,17 @@ func signUpAll() (actions []simulation.Action) {
 // even: on other nodes a full disk keeps its reserve, which fan-out may use.
 func leaveDuringFanOut(node int, kind string) []simulation.Action {
 	const untilLongestBackoff = 22 * time.Second
+	noticeMembers := eachRow("read", node, 1)[:2] // meanwhile the simulation learns which nodes have become active
 	return slices.Concat(
-		[]simulation.Action{
-			{Kind: "check", After: time.Second},
-			{Kind: "lose-disk", Node: 1}, {Kind: "lose-disk", Node: 3}, {Kind: "quiet", N: 5},
-		},
+		[]simulation.Action{{Kind: "check", After: time.Second}},
+		noticeMembers,
+		[]simulation.Action{{Kind: "lose-disk", Node: 1}, {Kind: "lose-disk", Node: 3}, {Kind: "quiet", N: 5}},
 		eachPair(kind, node),
 		[]simulation.Action{
 			{Kind: "full-disk", Node: node}, {Kind: "free-disk", Node: node, After: untilLongestBackoff},
 			{Kind: "restart", Node: 1}, {Kind: "restart", Node: 3}, {Kind: "quiet", N: 1},
 		},
-		eachRow("read", node, 1)[:2], // meanwhile the simulation notices that both are members again
+		noticeMembers,
 		[]simulation.Action{{Kind: "leave", Node: node}, {Kind: "heal", After: 1500 * time.Millisecond}},
 	)
 }
