@@ -192,9 +192,11 @@ var knownSchedules = map[string]simulation.Schedule{
 		{Kind: "remote-guest", Session: 1, Row: 1}, {Kind: "check"}, {Kind: "member-expel", Node: 1, Session: 1, Row: 1, N: 6},
 	}},
 	"skip-relay": onNodes(5, cutFromEachPair()...),
-	// When fan-out tries again depends on where the accounts are, which is random. So a second node does the same.
+	// At its longest backoff, fan-out tries every 6 s or so, in a phase that depends on the scheduler. The two
+	// departures differ by half of that, so one falls between two attempts.
 	"drop-unfinished": onNodes(3, slices.Concat(
-		signUpAll(), leaveDuringFanOut(2, "follow"), []simulation.Action{{Kind: "join"}}, leaveDuringFanOut(4, "unfollow"),
+		signUpAll(), leaveDuringFanOut(2, "follow", 25*time.Second),
+		[]simulation.Action{{Kind: "join"}}, leaveDuringFanOut(4, "unfollow", 22*time.Second),
 	)...),
 	// The home node is stuck in a write, so that it hands a post to another owner. It must still be stuck when it
 	// replies, about a second later.
@@ -297,20 +299,20 @@ func signUpAll() (actions []simulation.Action) {
 // leaveDuringFanOut returns actions in which the only node with a disk runs out of space, so that follows or unfollows
 // wait in fan-out. It then hands everything to nodes 1 and 3, and leaves between two attempts. Its number must be
 // even: on other nodes a full disk keeps its reserve, which fan-out may use.
-func leaveDuringFanOut(node int, kind string) []simulation.Action {
-	const untilLongestBackoff = 22 * time.Second
-	noticeMembers := eachRow("read", node, 1)[:2] // meanwhile the simulation learns which nodes have become active
+func leaveDuringFanOut(node int, kind string, fullFor time.Duration) []simulation.Action {
+	// Every few actions, the simulation learns which nodes have become active.
+	noticeMembers := slices.Repeat([]simulation.Action{{Kind: "read", Node: node, Session: 1, Row: 1}}, 10)
 	return slices.Concat(
 		[]simulation.Action{{Kind: "check", After: time.Second}},
 		noticeMembers,
 		[]simulation.Action{{Kind: "lose-disk", Node: 1}, {Kind: "lose-disk", Node: 3}, {Kind: "quiet", N: 5}},
 		eachPair(kind, node),
 		[]simulation.Action{
-			{Kind: "full-disk", Node: node}, {Kind: "free-disk", Node: node, After: untilLongestBackoff},
+			{Kind: "full-disk", Node: node}, {Kind: "free-disk", Node: node, After: fullFor},
 			{Kind: "restart", Node: 1}, {Kind: "restart", Node: 3}, {Kind: "quiet", N: 1},
 		},
 		noticeMembers,
-		[]simulation.Action{{Kind: "leave", Node: node}, {Kind: "heal", After: 1500 * time.Millisecond}},
+		[]simulation.Action{{Kind: "leave", Node: node}, {Kind: "heal", After: 800 * time.Millisecond}},
 	)
 }
 
