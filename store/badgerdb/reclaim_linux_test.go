@@ -65,10 +65,16 @@ func TestTheBallastMakesRoomOnADiskThatAnotherProgramHasFilled(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(disk, "log"), make([]byte, 240<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
+	// Take only what is free now. Writing until it fails could also take the space of the ballast, if the engine gives
+	// that up meanwhile.
+	err = os.WriteFile(filepath.Join(disk, "log"), make([]byte, db.Stats().FreeBytes), 0o600)
+	if err != nil && !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("filling the disk: %v", err)
 	}
 	deleteRows(t, db, 0, 1)
+	if _, err := os.Stat(cfg.Ballast); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the ballast is still there, so the disk was not full: %v", err)
+	}
 	if err := errors.Join(putRandom(t, db, 0), db.Close()); !errors.Is(err, store.ErrNoSpace) {
 		t.Errorf("an ordinary write: %v", err)
 	}
