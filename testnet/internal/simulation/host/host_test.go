@@ -103,7 +103,6 @@ var mutations = []struct {
 	{"trust-system-clock", 50},
 	{"fail-partial-pages", 300},
 	{"skip-missed-changes", 600},
-	{"ignore-lease", 600},
 	{"keep-unanswered", 600},
 	{"drop-hint", 300},
 	{"ack-before-fsync", 300},
@@ -121,7 +120,7 @@ func TestRandomSchedulesDetectMutations(t *testing.T) {
 				if o.Err != nil {
 					t.Fatal(o.Err)
 				}
-				if o.Result.Failure != nil && holds(t, h, o.Seed) {
+				if o.Result.Failure != nil && !fails(t, h, simulation.NewSchedule(o.Seed), "") {
 					t.Logf("seed %d: %s: %s", o.Seed, o.Result.Failure.Invariant, o.Result.Failure.Detail)
 					return
 				}
@@ -129,13 +128,42 @@ func TestRandomSchedulesDetectMutations(t *testing.T) {
 			t.Errorf("%d seeds did not notice", m.seeds)
 		})
 	}
+	t.Run(ignoreLease, func(t *testing.T) {
+		const seeds = 40
+		for seed := range uint64(seeds) {
+			if schedule := pausesDuringChat(seed); fails(t, h, schedule, ignoreLease) && !fails(t, h, schedule, "") {
+				t.Logf("seed %d", seed)
+				return
+			}
+		}
+		t.Errorf("%d seeds did not notice", seeds)
+	})
+}
+
+// ignoreLease shows only if a node is paused while the first of two edits is on its way to it. That is so for one
+// pause in about twenty, and ordinary schedules have too few.
+const ignoreLease = "ignore-lease"
+
+// pausesDuringChat returns a schedule in which each of five nodes is paused twice while people post and edit.
+func pausesDuringChat(seed uint64) simulation.Schedule {
+	schedule := onNodes(5)
+	schedule.Seed = seed
+	for i := range 10 {
+		node, soon := 1+i%5, time.Duration(20+17*i)*time.Millisecond
+		schedule.Acts = append(schedule.Acts, []simulation.Action{
+			{Kind: "chat", N: 4},
+			{Kind: "pause", Node: node, After: soon}, {Kind: "resume", Node: node, After: 6 * time.Second},
+			{Kind: "check", After: time.Second}, {Kind: "quiet", N: 4},
+		}...)
+	}
+	return schedule
 }
 
 func TestEveryDeliberateFaultIsTried(t *testing.T) {
 	t.Parallel()
 	// These have simulations of their own, in node/ops/backups and node/rotation.
 	tried := []string{"sweep-during-backup", "reuse-any-block", "switch-early"}
-	tried = slices.AppendSeq(tried, maps.Keys(knownSchedules))
+	tried = slices.AppendSeq(append(tried, ignoreLease), maps.Keys(knownSchedules))
 	for _, m := range mutations {
 		tried = append(tried, m.name)
 	}
@@ -368,14 +396,14 @@ func writeAndRead() (actions []simulation.Action) {
 	return actions
 }
 
-// holds reports whether a seed fails only because of the mutation.
-func holds(t *testing.T, h *Host, seed uint64) bool {
+// fails reports whether a schedule breaks an invariant, with a mutation unless that is "".
+func fails(t *testing.T, h *Host, schedule simulation.Schedule, mutation string) bool {
 	t.Helper()
-	result, _, err := h.Run(t.Context(), simulation.Job{Schedule: simulation.NewSchedule(seed)}, "")
+	result, _, err := h.Run(t.Context(), simulation.Job{Schedule: schedule}, mutation)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return result.Failure == nil
+	return result.Failure != nil
 }
 
 func TestAbnormalExitIsAFailure(t *testing.T) {
