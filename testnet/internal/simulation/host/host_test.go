@@ -129,7 +129,7 @@ func TestRandomSchedulesDetectMutations(t *testing.T) {
 		})
 	}
 	t.Run(ignoreLease, func(t *testing.T) {
-		const seeds = 40
+		const seeds = 60
 		for seed := range uint64(seeds) {
 			if schedule := pausesDuringChat(seed); fails(t, h, schedule, ignoreLease) && !fails(t, h, schedule, "") {
 				t.Logf("seed %d", seed)
@@ -141,7 +141,7 @@ func TestRandomSchedulesDetectMutations(t *testing.T) {
 }
 
 // ignoreLease shows only if a node is paused while the first of two edits is on its way to it. That is so for one
-// pause in about twenty, and ordinary schedules have too few.
+// pause in about fifty, and ordinary schedules have too few.
 const ignoreLease = "ignore-lease"
 
 // pausesDuringChat returns a schedule in which each of five nodes is paused twice while people post and edit.
