@@ -13,10 +13,11 @@ import (
 )
 
 const (
-	// reclaimEvery is the shortest time between two rounds.
-	reclaimEvery = 5 * time.Second
-	// reclaimRest is the pause after a round, as a multiple of the time that it took.
-	reclaimRest = 10
+	// watchEvery is the time between two looks at the free space.
+	watchEvery = 5 * time.Second
+	// A round rewrites much of the store, so a rest follows it. These are multiples of the time that the round took.
+	// The rest is short while writes are refused, since they wait for the next round.
+	restWhileWritable, restWhileReadOnly = 10, 1
 )
 
 // reclaimer frees the space of deleted rows while the disk is low. That space returns only when a compaction
@@ -25,6 +26,10 @@ type reclaimer struct {
 	isClean atomic.Bool // nothing has been deleted since the last round began
 	flush   atomic.Bool // the next commit is to begin a new buffer
 	asked   chan chan error
+
+	// Of the last round. Only watchSpace uses them.
+	ended time.Time
+	took  time.Duration
 }
 
 func (r *reclaimer) note(group []*store.Batch) {
@@ -37,26 +42,48 @@ func (r *reclaimer) note(group []*store.Batch) {
 
 func (r *reclaimer) takeFlush() bool { return r.flush.Load() && r.flush.Swap(false) }
 
+func (r *reclaimer) isResting(readOnly bool) bool {
+	rest := restWhileWritable * r.took
+	if readOnly {
+		rest = restWhileReadOnly * r.took
+	}
+	return time.Since(r.ended) < rest
+}
+
 // watchSpace reclaims space and keeps the ballast, until the engine closes.
 func (db *DB) watchSpace() {
-	for pause := reclaimEvery; ; {
+	for {
 		select {
-		case <-time.After(pause):
+		case <-time.After(watchEvery):
 		case <-db.closing:
 			return
 		}
-		began := time.Now()
 		err := cmp.Or(db.space.makeRoom(0), db.space.restoreBallast()) // the node's other files need room too
-		if free, _ := db.space.check(); err == nil && free < 2*db.space.needed() && !db.reclaimer.isClean.Swap(true) {
-			if err = db.reclaim(); err != nil {
-				db.reclaimer.isClean.Store(false)
-			}
+		if err == nil {
+			err = db.reclaimIfDue()
 		}
 		if err != nil {
 			db.log.Debug("could not reclaim or reserve disk space; will retry", "dir", db.dir, "error", err)
 		}
-		pause = max(reclaimEvery, reclaimRest*time.Since(began))
 	}
+}
+
+// reclaimIfDue runs a round if the disk is low, rows were deleted, and the rest after the last round is over.
+func (db *DB) reclaimIfDue() error {
+	r := &db.reclaimer
+	free, readOnly := db.space.check()
+	isLow := free < 2*db.space.needed()
+	if !isLow || r.isResting(readOnly) || r.isClean.Load() {
+		return nil
+	}
+	r.isClean.Store(true)
+	began := time.Now()
+	err := db.reclaim()
+	r.ended, r.took = time.Now(), time.Since(began)
+	if err != nil {
+		r.isClean.Store(false)
+	}
+	return err
 }
 
 // reclaim moves the buffer to Badger, and has the compactor bring everything to the last level.
