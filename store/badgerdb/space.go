@@ -3,6 +3,7 @@ package badgerdb
 import (
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"sync"
@@ -54,16 +55,24 @@ func (w *watermark) update() {
 	}
 }
 
-// needed returns the required free space as of the last check.
+// threshold returns the free space that writes require. Once they are rejected it is an eighth higher,
+// so that the engine does not switch back and forth. The caller holds mu.
+func (w *watermark) threshold() uint64 {
+	if !w.readOnly {
+		return w.need
+	}
+	return w.need + min(w.need/8, math.MaxUint64-w.need)
+}
+
+// needed returns the threshold as of the last check.
 func (w *watermark) needed() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.need
+	return w.threshold()
 }
 
-// check returns the free space, in bytes, and whether writes must be rejected. Once free space has
-// fallen below the required amount, writes are allowed again when it exceeds that amount by an
-// eighth. Free space that cannot be measured counts as 0.
+// check returns the free space, in bytes, and whether writes must be rejected. Free space that
+// cannot be measured counts as 0.
 func (w *watermark) check() (free uint64, readOnly bool) {
 	free, err := w.measure()
 	if err != nil {
@@ -72,11 +81,7 @@ func (w *watermark) check() (free uint64, readOnly bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.update()
-	if w.readOnly {
-		w.readOnly = free < w.need || free-w.need < w.need/8
-	} else {
-		w.readOnly = free < w.need
-	}
+	w.readOnly = free < w.threshold()
 	return free, w.readOnly
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"grapevine/store"
 )
@@ -23,6 +24,9 @@ func TestWritesStopBelowWatermarkAndResumeWellAboveIt(t *testing.T) {
 		free = step.free
 		if got, readOnly := w.check(); got != step.free || readOnly != step.readOnly {
 			t.Errorf("with %d free: got %d, read-only %v; want %v", step.free, got, readOnly, step.readOnly)
+		}
+		if needed := w.needed(); step.readOnly != (free < needed) {
+			t.Errorf("with %d free, read-only is %v, but it claims to need %d", free, step.readOnly, needed)
 		}
 	}
 	free, failure = 10_000, errors.New("no such device")
@@ -55,6 +59,10 @@ func TestAWriteThatCouldFillTheDiskIsRefused(t *testing.T) {
 // The disk fills up and is cleared again.
 func TestLowDiskSpaceMakesEngineReadOnly(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, fillAndClearDisk) // no time passes, so watchSpace does not read the watermark that is replaced
+}
+
+func fillAndClearDisk(t *testing.T) {
 	db, err := Open(t.Context(), Config{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
