@@ -102,13 +102,10 @@ func (s *Store) scanPartition(snapshot store.Snapshot, p store.Partition, after 
 func (s *Store) takeSnapshot(ctx context.Context, peer p2p.NodeID, id store.Partition, transfer *inspect.Progress) error {
 	transfer.MarkSnapshot()
 	s.metrics.snapshots.Inc()
-	for {
+	for p := s.partitions[id]; !p.canFinishSnapshot(); {
 		began := time.Now()
 		request := snapshotRequest{Partition: id}
-		if sn := s.partitions[id].record().snapshot; sn != nil {
-			if sn.phase != copying {
-				return s.finishSnapshot(ctx, id)
-			}
+		if sn := p.record().snapshot; sn != nil {
 			request.After, request.Stable = sn.after, sn.stable.Append(nil)
 		}
 		w, err := s.snapshotPage(ctx, peer, request)
@@ -126,7 +123,11 @@ func (s *Store) takeSnapshot(ctx context.Context, peer p2p.NodeID, id store.Part
 		s.metrics.fetchedBytes.Add(float64(w.bytes))
 		transfer.Add(len(w.rows), w.bytes)
 		s.yield(ctx, began)
+		if len(w.reached) == 0 {
+			break // maintenance may have finished it already, and the next turn would begin another
+		}
 	}
+	return s.finishSnapshot(ctx, id)
 }
 
 func (s *Store) snapshotPage(ctx context.Context, peer p2p.NodeID, request snapshotRequest) (*snapshotPage, error) {

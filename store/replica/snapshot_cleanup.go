@@ -11,18 +11,28 @@ import (
 	"grapevine/store"
 )
 
+// canFinish reports whether there is a snapshot that needs no more pages, given the dots that are applied.
+// An interrupted one may never get its last page: another peer can have sent its dots from a log meanwhile,
+// and only missing dots resume it.
+func (sn *snapshotProgress) canFinish(applied *causal.Vector) bool {
+	return sn != nil && (sn.phase != copying || applied.Covers(sn.stable))
+}
+
+func (p *partition) canFinishSnapshot() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.rec.snapshot.canFinish(p.vector)
+}
+
 // finishSnapshot runs the phases that remain after all rows have arrived.
 func (s *Store) finishSnapshot(ctx context.Context, id store.Partition) error {
-	for {
-		sn := s.partitions[id].record().snapshot
-		if sn == nil || sn.phase == copying {
-			return nil
-		}
+	for s.partitions[id].canFinishSnapshot() {
 		w := &snapshotCleanup{partition: id, done: make(chan error, 1)}
 		if err := s.do(ctx, w); err != nil {
 			return fmt.Errorf("partition %d: finishing a snapshot: %w", id, err)
 		}
 	}
+	return nil
 }
 
 // cleanupChunk is the maximum number of keys that one snapshotCleanup processes.
@@ -42,7 +52,11 @@ func (w *snapshotCleanup) wait() error      { return <-w.done }
 
 func (w *snapshotCleanup) add(eb *engineBatch) error {
 	sn := eb.peek(w.partition).snapshot
-	if sn == nil || sn.phase == copying {
+	if !sn.canFinish(eb.s.partitions[w.partition].vector) { // only the applier changes the vector
+		return nil
+	}
+	if sn.phase == copying {
+		eb.record(w.partition).snapshot = &snapshotProgress{stable: sn.stable, phase: settling}
 		return nil
 	}
 	var last []byte

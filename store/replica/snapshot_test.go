@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/memdb"
 )
@@ -33,6 +34,49 @@ func TestSnapshotIncludesLastRow(t *testing.T) {
 	}
 }
 
+// interruptSnapshot writes several pages of rows, and calls afterPruning when no node logs them any more. The third
+// node then begins a snapshot from the first, which crashes. The second returns with a disk from before the pruning,
+// and sends what it logs.
+func (c *cluster) interruptSnapshot(afterPruning func()) (written map[store.Key]string) {
+	written = map[store.Key]string{}
+	for i := range 120 {
+		k, v := key(0, fmt.Sprintf("b-%03d", i)), strings.Repeat("v", 20<<10)
+		c.write(context.Background(), id(0), put(k, v))
+		written[k] = v
+	}
+	writes := c.on(id(0)).Status()[0].Writes
+	awaitWrites := func(node p2p.NodeID) {
+		c.eventually(fmt.Sprint(node, " has these writes"), func() error {
+			if c.on(node).Status()[0].Writes < writes {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+	}
+	awaitWrites(id(1))
+	old := c.nodes[id(1)].db.Clone() // it has all of this in its log
+	c.quiet()
+	afterPruning()
+	c.quiet()
+	c.crash(id(1))
+	c.crash(id(2))
+	c.nodes[id(2)].db = memdb.New()
+	time.Sleep(2 * time.Second)
+	c.start(id(2))
+	for taken := int64(0); taken == 0; time.Sleep(200 * time.Microsecond) {
+		for _, p := range c.on(id(2)).Status() {
+			if p.Transfer != nil && p.Transfer.Snapshot {
+				taken = p.Transfer.Rows
+			}
+		}
+	}
+	c.crash(id(0))
+	c.nodes[id(1)].db = old
+	c.start(id(1))
+	awaitWrites(id(2))
+	return written
+}
+
 // TestRemovedRowStaysRemovedDuringSnapshot interrupts a snapshot after a row that was removed
 // earlier. A node that missed the removal sends the row's birth before the snapshot resumes.
 func TestRemovedRowStaysRemovedDuringSnapshot(t *testing.T) {
@@ -40,43 +84,7 @@ func TestRemovedRowStaysRemovedDuringSnapshot(t *testing.T) {
 		ctx := context.Background()
 		first := key(0, "a")
 		c.write(ctx, id(0), put(first, "old"))
-		rest := map[store.Key]string{}
-		for i := range 120 {
-			k, v := key(0, fmt.Sprintf("b-%03d", i)), strings.Repeat("v", 20<<10)
-			c.write(ctx, id(0), put(k, v))
-			rest[k] = v
-		}
-		c.eventually("the second has every write", func() error {
-			if p := c.on(id(1)).Status()[0]; p.Writes < 121 {
-				return errors.New("not yet")
-			}
-			return nil
-		})
-		old := c.nodes[id(1)].db.Clone() // it has all of this in its log
-		c.quiet()
-		c.write(ctx, id(0), remove(first))
-		c.quiet()
-		c.crash(id(1))
-		c.crash(id(2))
-		c.nodes[id(2)].db = memdb.New()
-		time.Sleep(2 * time.Second)
-		c.start(id(2))
-		for taken := int64(0); taken == 0; time.Sleep(200 * time.Microsecond) {
-			for _, p := range c.on(id(2)).Status() {
-				if p.Transfer != nil && p.Transfer.Snapshot {
-					taken = p.Transfer.Rows
-				}
-			}
-		}
-		c.crash(id(0))
-		c.nodes[id(1)].db = old
-		c.start(id(1))
-		c.eventually("the other offers what it has", func() error {
-			if p := c.on(id(2)).Status()[0]; p.Writes < 121 {
-				return errors.New("not yet")
-			}
-			return nil
-		})
+		rest := c.interruptSnapshot(func() { c.write(ctx, id(0), remove(first)) })
 		c.start(id(0))
 		c.settle()
 		for n := range 3 {
@@ -85,6 +93,22 @@ func TestRemovedRowStaysRemovedDuringSnapshot(t *testing.T) {
 			}
 		}
 		c.serves(rest)
+	})
+}
+
+func TestAnInterruptedSnapshotEndsWhenItsWritesComeFromALog(t *testing.T) {
+	simulate(t, 3, lan, func(c *cluster) {
+		written := c.interruptSnapshot(func() {})
+		c.eventually("the change feed can read the copy", func() error {
+			if _, _, ok := c.on(id(2)).Copy(0); !ok {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+		c.start(id(0))
+		c.settle()
+		c.serves(written)
+		c.quiet() // its log is pruned again
 	})
 }
 

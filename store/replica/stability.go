@@ -50,7 +50,7 @@ func (s *Store) needsMaintenance(id store.Partition, now time.Time) bool {
 	p := s.partitions[id]
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	rest := p.rec.snapshot != nil && p.rec.snapshot.phase != copying
+	rest := p.rec.snapshot.canFinish(p.vector)
 	if !s.stores(id) || p.rec.dropping || rest {
 		return p.rec.dropping || rest || !p.vector.Empty() || p.stats.rows > 0
 	}
@@ -61,10 +61,10 @@ func (s *Store) needsMaintenance(id store.Partition, now time.Time) bool {
 }
 
 func (s *Store) maintainPartition(id store.Partition) error {
-	switch rec := s.partitions[id].record(); {
-	case rec.dropping:
+	switch p := s.partitions[id]; {
+	case p.record().dropping:
 		return s.finishDrop(s.ctx, id)
-	case rec.snapshot != nil && rec.snapshot.phase != copying:
+	case p.canFinishSnapshot():
 		return s.finishSnapshot(s.ctx, id)
 	}
 	if err := s.prune(id); err != nil || !s.partitions[id].isSuspect() {
