@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/p2p/simnet"
 	"grapevine/store"
 	"grapevine/store/memdb"
 )
@@ -109,6 +111,40 @@ func TestAnInterruptedSnapshotEndsWhenItsWritesComeFromALog(t *testing.T) {
 		c.settle()
 		c.serves(written)
 		c.quiet() // its log is pruned again
+	})
+}
+
+// A node that has clients pauses after each page. Maintenance runs during some of those pauses.
+func TestABusyNodeTakesOneSnapshotOfEachPartition(t *testing.T) {
+	const bits, filled = 6, 63
+	simulateBits(t, bits, 3, lan, func(c *cluster) {
+		empty := c.nodes[id(2)].db.Clone()
+		for p := 1; p <= filled; p++ { // one page each; the node serves the first partition at once
+			c.write(c.t.Context(), id(0), put(key(p<<(16-bits), "k"), "v"))
+		}
+		c.quiet()
+		var pages atomic.Int64
+		count := func(_, _ p2p.NodeID, protocol string) {
+			if protocol == "replica/snapshot" {
+				pages.Add(1)
+			}
+		}
+		c.calling.Store(&count)
+		c.crash(id(2))
+		c.nodes[id(2)].db = empty
+		c.net.SetAll(simnet.Conditions{MinDelay: 100 * time.Millisecond, MaxDelay: 120 * time.Millisecond})
+		c.start(id(2))
+		c.eventually("it has every partition", func() error {
+			c.write(c.t.Context(), id(2), put(key(0, "busy"), "v"))
+			if _, _, ok := c.on(id(2)).Copy(filled); !ok {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+		c.settle()
+		if got := pages.Load(); got != filled {
+			t.Errorf("it asked for %d pages of %d partitions", got, filled)
+		}
 	})
 }
 
