@@ -65,23 +65,22 @@ func (s *Service) latestAuthors(ctx context.Context) (authors []string, _ error)
 	if err != nil {
 		return nil, fmt.Errorf("list public posts: %w", err)
 	}
-	// A post is in its author's slot, so one post of each slot finds nearly every author.
-	var keys []store.Key
-	for _, e := range posts {
-		k := schema.Post(schema.First(e.Key))
-		if len(keys) < activeMembers && !slices.ContainsFunc(keys, func(o store.Key) bool { return o.Slot == k.Slot }) {
-			keys = append(keys, k)
-		}
-	}
-	if len(keys) == 0 {
+	if len(posts) == 0 {
 		return nil, nil
+	}
+	// Only the row names a post's author: the key has a slot, which accounts may share.
+	keys := make([]store.Key, len(posts))
+	for i, e := range posts {
+		keys[i] = schema.Post(schema.First(e.Key))
 	}
 	rows, err := s.rows.GetMany(ctx, keys)
 	if err != nil {
 		return nil, fmt.Errorf("read public posts: %w", err)
 	}
 	for i, row := range rows {
-		if p, err := schema.DecodePost(schema.First(keys[i]), row); err == nil && row.Exists() && p.Visibility == social.Public {
+		p, err := schema.DecodePost(schema.First(keys[i]), row)
+		isPublic := err == nil && row.Exists() && p.Visibility == social.Public
+		if isPublic && len(authors) < activeMembers && !slices.Contains(authors, p.Author) {
 			authors = append(authors, p.Author)
 		}
 	}
