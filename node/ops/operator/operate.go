@@ -3,6 +3,7 @@ package operator
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"grapevine/node/apitypes"
 	"grapevine/p2p"
@@ -122,11 +123,25 @@ func resolve(view *ring.View, members []apitypes.Member, field, name string) (ri
 				return is, nil
 			}
 		}
+		if names := namesakes(members, name); len(names) > 1 {
+			choices := strings.Join(names, ", ")
+			return ring.Member{}, social.InvalidField(field, "several nodes are called %q; use one of %s", name, choices)
+		}
 		return ring.Member{}, unknownMember(field, name)
 	case 1:
 		return found[0], nil
 	}
 	return ring.Member{}, social.InvalidField(field, "several members have the short ID %q; use the full ID", name)
+}
+
+// namesakes returns the names that disambiguateNames has given to the members that share one.
+func namesakes(members []apitypes.Member, name string) (names []string) {
+	for _, m := range members {
+		if m.Name == name+"-"+m.Short {
+			names = append(names, m.Name)
+		}
+	}
+	return names
 }
 
 func unknownMember(field, name string) error {
