@@ -66,7 +66,7 @@ func (s Service) List(ctx context.Context, who social.Identity, pageReq social.P
 	first, after := 0, ""
 	if pageReq.Cursor != "" {
 		if first, after = parse(pageReq.Cursor); first < 0 {
-			return none, social.InvalidField("cursor", "is not a valid cursor for this list")
+			return none, paging.InvalidCursor("list")
 		}
 		after = who.User + after
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"grapevine/services/platform/schema"
@@ -191,5 +192,8 @@ func TestInvalidCursorIsRejected(t *testing.T) {
 	for _, cursor := range []string{"x", "-", "1-", "1-x", "-" + f.ids[0], f.ids[0], "999999999999999999999-" + f.ids[0]} {
 		_, err := f.Suggestions(t.Context(), as(f.ids[0]), f.ids[0], social.PageRequest{Cursor: cursor})
 		wantKind(t, cursor, err, social.Invalid)
+		if !strings.HasSuffix(fmt.Sprint(err), "omit it to start from the first page") {
+			t.Errorf("%s: %v does not say what to do", cursor, err)
+		}
 	}
 }

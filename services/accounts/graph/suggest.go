@@ -327,7 +327,7 @@ func parseRank(cursor string) (candidate, error) {
 	count, id, _ := strings.Cut(cursor, "-")
 	n, err := strconv.Atoi(count)
 	if _, ok := social.SlotOf(id); err != nil || !ok {
-		return candidate{}, social.InvalidField("cursor", "is not a valid cursor for this list")
+		return candidate{}, paging.InvalidCursor("list")
 	}
 	return candidate{id: id, count: n}, nil
 }

@@ -103,7 +103,7 @@ func (h *history) scan(_ context.Context, after string, limit int) ([]string, er
 	if after != "" {
 		i := slices.Index(ids, after)
 		if i < 0 {
-			return nil, social.InvalidField("cursor", "is not a valid cursor for this list")
+			return nil, paging.InvalidCursor("list")
 		}
 		ids = ids[i+1:]
 	}

@@ -130,7 +130,7 @@ func (s *Service) showThread(ctx context.Context, viewer social.Identity, ancest
 // after a long run of hidden ones, examined. It omits the hidden posts on the way.
 const cursorSeparator = "."
 
-var errThreadCursor = social.InvalidField("cursor", "is not a valid cursor for this thread")
+var errThreadCursor = paging.InvalidCursor("thread")
 
 func threadCursor(cursor string) ([]string, error) {
 	if cursor == "" {

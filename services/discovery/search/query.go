@@ -15,6 +15,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"grapevine/services/discovery/search/text"
+	"grapevine/services/platform/paging"
 	"grapevine/services/social"
 )
 
@@ -128,7 +129,7 @@ func parseCursor(cursor string, kind social.SearchType, leafs int) (*pageCursor,
 	if cursor == "" {
 		return nil, nil
 	}
-	bad := social.InvalidField("cursor", "is not a valid cursor for this search")
+	bad := paging.InvalidCursor("search")
 	b, err := base64.RawURLEncoding.DecodeString(cursor)
 	if err != nil || len(cursor) > maxCursor {
 		return nil, bad

@@ -72,7 +72,7 @@ func pageByRank[R, T any](ranked []R, pageReq social.PageRequest, load func([]R)
 	}
 	skip, err := strconv.ParseUint(cmp.Or(pageReq.Cursor, "0"), 10, 16)
 	if err != nil {
-		return page, social.InvalidField("cursor", "is not a valid cursor for this list")
+		return page, paging.InvalidCursor("list")
 	}
 	shown, end := []T{}, int(skip)+checked.Limit
 	for some := range slices.Chunk(ranked, end+1) {

@@ -174,7 +174,7 @@ func (s *Service) Acknowledge(ctx context.Context, group, cursor string) error {
 	}
 	to, err := s.positionOf(cursor)
 	if errors.Is(err, ErrCursor) {
-		return social.InvalidField("cursor", "is not a valid change feed cursor")
+		return social.InvalidField("cursor", "is not a valid change feed cursor; send the last one that you have processed")
 	}
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -59,7 +60,7 @@ func isCursor(user, queue string, state social.JobState, text string) bool {
 // places returns a page of the places of one state, and the cursor of the next page, if any.
 func (s *Service) places(ctx context.Context, user, queue string, state social.JobState, pageReq social.PageRequest) (_ []store.Entry, next string, _ error) {
 	if !isCursor(user, queue, state, pageReq.Cursor) {
-		return nil, "", social.InvalidField("cursor", "is not a valid cursor for this list")
+		return nil, "", paging.InvalidCursor("list")
 	}
 	ended := state == social.JobDone || state == social.JobDead
 	places, err := s.cfg.Rows.Scan(ctx, schema.JobPlaces(user, queue, state, pageReq.Cursor, ended, pageReq.Limit+1))

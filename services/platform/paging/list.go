@@ -31,9 +31,14 @@ func Verify(pageReq social.PageRequest) (social.PageRequest, error) {
 		id = strings.TrimPrefix(id, newer)
 	}
 	if _, ok := social.SlotOf(id); pageReq.Cursor != "" && !ok {
-		return pageReq, social.InvalidField("cursor", "is not a valid cursor for this list")
+		return pageReq, InvalidCursor("list")
 	}
 	return pageReq, nil
+}
+
+// InvalidCursor returns the error for a cursor that does not belong to a list, a thread or a search.
+func InvalidCursor(of string) error {
+	return social.InvalidField("cursor", "is not a valid cursor for this %s; omit it to start from the first page", of)
 }
 
 // List defines how a list is paginated.
