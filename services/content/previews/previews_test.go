@@ -278,3 +278,29 @@ func TestConcurrentFetchesAreLimited(t *testing.T) {
 		all.Wait()
 	})
 }
+
+func TestPreviewThatArrivesDuringAFetchStays(t *testing.T) {
+	t.Parallel()
+	const link = "https://example.org/a"
+	w := &web{kind: "text/html", text: "<title>second</title>"}
+	simulate(t, w, func(s *site) {
+		w.wait = make(chan struct{})
+		write := func(m store.Mutation) {
+			if _, err := s.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{m}}); err != nil {
+				s.t.Fatal(err)
+			}
+		}
+		id := s.post(social.Post{Text: link})
+		write(schema.RequestPreview(link, id))
+		for w.asked.Load() == 0 {
+			time.Sleep(time.Millisecond)
+		}
+		first := schema.FetchedPreview{Preview: social.Preview{URL: link, Title: "first"}, At: time.Now(), IsCard: true}
+		write(schema.Set(schema.Post(id), store.FieldValue{ID: schema.FieldPreview, Value: schema.Document(first)}))
+		close(w.wait)
+		synctest.Wait()
+		if got, err := s.Of(s.t.Context(), ada, id); err != nil || got.Title != "first" {
+			s.t.Errorf("got %+v, %v", got, err)
+		}
+	})
+}

@@ -46,18 +46,20 @@ func (s *Service) handle(ctx context.Context, k store.Key) error {
 // attach stores the preview of a link in a post, unless the post has it or no longer needs it.
 func (s *Service) attach(ctx context.Context, id, link string) error {
 	p, stored, err := s.post(ctx, id)
-	wanted, isCard := s.choose(p)
-	if err != nil || wanted != link || s.isFinal(stored, link) && (stored.IsCard || !isCard || stored.Missing != "") {
+	if err != nil || !s.needs(p, stored, link) {
 		return err
 	}
 	fetched, err := s.previewFor(ctx, p, link)
 	if err != nil {
 		return err
 	}
-	p, stored, err = s.post(ctx, id) // it may have been edited during the fetch
-	if wanted, isCard = s.choose(p); err != nil || wanted != link {
+	// During the fetch, the post may have been edited, or got its preview from the slot's previous leader.
+	// Replacing that would delete an image whose URL readers already have.
+	p, stored, err = s.post(ctx, id)
+	if err != nil || !s.needs(p, stored, link) {
 		return err
 	}
+	_, isCard := s.choose(p)
 	fetched.IsCard = isCard && fetched.Missing == ""
 	ms := []store.Mutation{schema.Set(schema.Post(id), store.FieldValue{ID: schema.FieldPreview, Value: schema.Document(fetched)})}
 	if stored.Image != nil {
@@ -67,6 +69,13 @@ func (s *Service) attach(ctx context.Context, id, link string) error {
 		ms = append(ms, schema.UseMedia(schema.PostMedia(id, fetched.Image.ID))...)
 	}
 	return s.write(ctx, ms...)
+}
+
+// needs reports whether a post with a stored preview should get a new one of link.
+func (s *Service) needs(p social.Post, stored schema.FetchedPreview, link string) bool {
+	wanted, isCard := s.choose(p)
+	becomesCard := isCard && !stored.IsCard && stored.Missing == ""
+	return wanted == link && (!s.isFinal(stored, link) || becomesCard)
 }
 
 // previewFor returns the preview of a link for a post, from the cache or else from the website. Its
