@@ -129,11 +129,9 @@ func openSlowCluster(tb testing.TB, byHealth bool) *slowCluster {
 	for i := range slowNode + 1 {
 		w.join(i, byHealth)
 	}
-	for _, n := range w.nodes {
-		for deadline := time.Now().Add(time.Minute); !n.Active(); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				tb.Fatal("a node does not get active")
-			}
+	for deadline := time.Now().Add(time.Minute); !simcluster.Formed(w.nodes...); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			tb.Fatal("the nodes do not form a cluster")
 		}
 	}
 	for i := range 40 {

@@ -22,6 +22,7 @@ import (
 	"grapevine/services/platform/delivery"
 	"grapevine/store/memdb"
 	"grapevine/testnet/fediverse"
+	"grapevine/testnet/simcluster"
 )
 
 // Cluster is a cluster of complete nodes on a simulated network, served over HTTP on the
@@ -52,11 +53,9 @@ func NewCluster(t testing.TB, n int, prepare ...func(*Cluster)) *Cluster {
 	for i := range n {
 		v.start(p2p.NodeID(fmt.Sprintf("node-%c", 'a'+i)))
 	}
-	for _, n := range v.Nodes {
-		for begun := time.Now(); !n.Active(); time.Sleep(10 * time.Millisecond) {
-			if time.Since(begun) > WaitTimeout {
-				t.Fatal("a node never became active")
-			}
+	for begun := time.Now(); !simcluster.Formed(v.Nodes...); time.Sleep(10 * time.Millisecond) {
+		if time.Since(begun) > WaitTimeout {
+			t.Fatal("the nodes do not form a cluster")
 		}
 	}
 	return v

@@ -208,12 +208,16 @@ func (c *Cluster) Converge() {
 	c.T.Helper()
 	c.Eventually("the owners are equal", func() error {
 		digests := map[int]string{}
+		var up []*node.Node
 		for i, n := range c.Nodes {
 			if !n.Up {
 				continue
 			}
 			if !n.Active() {
 				return fmt.Errorf("node %d is not active", i)
+			}
+			if up = append(up, n.Node); !Formed(up[0], n.Node) {
+				return fmt.Errorf("node %d has another ring view", i)
 			}
 			for _, p := range n.Store().Status() {
 				if !slices.Contains(p.Owners, n.Name) {

@@ -25,6 +25,7 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/services/accounts/users"
 	"grapevine/store/memdb"
+	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
 )
 
@@ -89,9 +90,7 @@ func startCluster(t testing.TB, size int, configure func(*config.Config, *node.D
 		}
 		c.nodes, c.servers = append(c.nodes, n), append(c.servers, httptest.NewServer(n.Handler()))
 	}
-	eventually(t, "all nodes are active", func() bool {
-		return !slices.ContainsFunc(c.nodes, func(n *node.Node) bool { return !n.Active() })
-	})
+	eventually(t, "the cluster has formed", func() bool { return simcluster.Formed(c.nodes...) })
 	return c
 }
 

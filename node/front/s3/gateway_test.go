@@ -24,6 +24,7 @@ import (
 	"grapevine/services/social"
 	"grapevine/store/blocks"
 	"grapevine/store/memdb"
+	"grapevine/testnet/simcluster"
 )
 
 // cluster starts five nodes in memory, so that for any row, two nodes have no copy.
@@ -52,15 +53,7 @@ func cluster(t *testing.T, options simnet.Options) (nodes []*node.Node) {
 		})
 		nodes = append(nodes, n)
 	}
-	unsettled := func(n *node.Node) bool {
-		for _, p := range n.Store().Status() {
-			if !slices.Equal(p.Owners, nodes[0].Store().Ring().Owners(p.ID)) {
-				return true
-			}
-		}
-		return !n.Active()
-	}
-	for deadline := time.Now().Add(2 * time.Minute); slices.ContainsFunc(nodes, func(n *node.Node) bool { return !n.Active() }) || slices.ContainsFunc(nodes, unsettled); {
+	for deadline := time.Now().Add(2 * time.Minute); !simcluster.Formed(nodes...); {
 		if time.Now().After(deadline) {
 			t.Fatal("the nodes do not form a cluster")
 		}

@@ -23,6 +23,7 @@ import (
 	"grapevine/services/platform/delivery"
 	"grapevine/store"
 	"grapevine/store/memdb"
+	"grapevine/testnet/simcluster"
 )
 
 const clusterSize = 5
@@ -87,10 +88,10 @@ func (c *cluster) settle() {
 // writes describes the writes that the partitions have, and reports whether all owners agree.
 func (c *cluster) writes() (_ string, equal bool) {
 	sums := map[int]string{}
+	if !simcluster.Formed(c.nodes...) {
+		return "", false
+	}
 	for _, n := range c.nodes {
-		if !n.Active() {
-			return "", false
-		}
 		for _, p := range n.Store().Status() {
 			if !slices.Contains(p.Owners, n.ID()) {
 				continue
