@@ -109,6 +109,7 @@ func (s *Subscriber) endRenewal(from *source, request RenewRequest, reply *Renew
 		from.lease.Store(int64(from.asked + LeaseTime))
 		from.answered.Store(from.running.number)
 	}
+	from.wasLate = from.late()
 	close(from.running.done)
 	from.running = nil
 	return len(from.partitions) == 0

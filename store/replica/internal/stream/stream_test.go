@@ -36,6 +36,7 @@ type pair struct {
 
 	losing, unreachable, behind atomic.Bool
 	renewals                    atomic.Int32
+	delay                       atomic.Int64 // of renewals
 }
 
 var key = store.Key{Slot: 1, Family: 2, Sort: "k"}
@@ -103,6 +104,7 @@ func (p *pair) Vector(store.Partition) *causal.Vector {
 
 func (p *pair) Renew(ctx context.Context, _ p2p.NodeID, request RenewRequest) (RenewReply, error) {
 	p.renewals.Add(1)
+	time.Sleep(time.Duration(p.delay.Load()))
 	if p.unreachable.Load() {
 		return RenewReply{}, p2p.ErrUnreachable
 	}
@@ -186,6 +188,26 @@ func TestALostBatchIsRecoveredWhenTheLeaseEnds(t *testing.T) {
 		p.expect(brief(), "first")
 		time.Sleep(LeaseTime)
 		p.expect(brief(), "second")
+	})
+}
+
+func TestOnlyOneRequestWaitsForASourceThatHasBecomeSlow(t *testing.T) {
+	withPair(t, func(t *testing.T, p *pair) {
+		waited := func() time.Duration {
+			time.Sleep(2 * LeaseTime)
+			began := time.Now()
+			p.subscriber.Subscribed(brief(), key.Slot)
+			return time.Since(began)
+		}
+		p.delay.Store(int64(4 * p.Patience()))
+		if first, second := waited(), waited(); first != p.Patience() || second != 0 {
+			t.Errorf("they wait %v and %v", first, second)
+		}
+		time.Sleep(LeaseTime)
+		p.delay.Store(int64(time.Millisecond))
+		if first, second := waited(), waited(); first != 0 || second != time.Millisecond {
+			t.Errorf("after it has recovered, they wait %v and %v", first, second)
+		}
 	})
 }
 

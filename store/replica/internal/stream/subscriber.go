@@ -62,6 +62,7 @@ type source struct {
 	// The rest is guarded by Subscriber.mu.
 	partitions       []store.Partition
 	running, waiting *renewal          // either may be nil
+	wasLate          bool              // the last renewal ended after requests had stopped waiting
 	wanted           []store.Partition // partitions whose vectors the next renewal requests
 }
 
@@ -260,7 +261,11 @@ func (s *Subscriber) subscribed(ctx context.Context, slot store.Slot) (bool, *re
 	if began = max(began, l.began); from.answered.Load() > began || from.late() { // a request waits for each source once
 		return !lacks && s.leased(from, l, r), nil
 	}
-	return false, s.renewalAfter(from, began)
+	next := s.renewalAfter(from, began)
+	if from.wasLate { // so the next one is not worth waiting for, but shows whether the source has recovered
+		return false, nil
+	}
+	return false, next
 }
 
 // leased reports whether what a source has sent is recent enough for a request: a renewal since the
