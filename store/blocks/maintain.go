@@ -143,12 +143,12 @@ func (s *Store) requestPass(l passRequest) bool {
 // completed all its work.
 func (s *Store) pass(ctx context.Context, r *ring.Ring, mayRemove bool) bool {
 	s.mu.Lock()
-	call, leaving, place := s.generation, s.leave != nil, r
-	if leaving {
+	call, place := s.generation, r
+	if s.leave != nil {
 		place = s.leave
 	}
 	s.mu.Unlock()
-	w := &walk{s: s, ring: place, leaving: leaving, final: place.Digest() == r.Digest(), mayRemove: mayRemove, more: true}
+	w := &walk{s: s, ring: place, final: place.Digest() == r.Digest(), mayRemove: mayRemove, more: true}
 	for first := range 256 {
 		if err := w.group(ctx, byte(first)); err != nil {
 			if ctx.Err() == nil {
@@ -187,7 +187,6 @@ type walk struct {
 	s         *Store
 	ring      *ring.Ring
 	final     bool // ring is the current placement
-	leaving   bool // this node is leaving the ring
 	mayRemove bool
 	failed    atomic.Int64 // blocks that could not be copied because nodes are unreachable or full
 	missing   atomic.Int64 // referenced blocks that no reachable node has, or whose fetch failed
@@ -320,11 +319,10 @@ func (s *Store) obtain(ctx context.Context, id store.BlockID) error {
 }
 
 // handOver copies blocks of a partition to the owners that lack them. Once all owners have them, it
-// removes the local copies, unless this node is still an owner. A leaving node does not wait for
-// unreachable owners.
+// removes the local copies, unless this node is still an owner.
 func (w *walk) handOver(ctx context.Context, p store.Partition, strays []Held) error {
-	owners := slices.DeleteFunc(slices.Clone(w.ring.Owners(p)), func(o p2p.NodeID) bool { return !w.s.alive(o) })
-	if len(owners) == 0 || len(owners) < len(w.ring.Owners(p)) && !w.leaving {
+	owners := w.ring.Owners(p)
+	if len(owners) == 0 || slices.ContainsFunc(owners, func(o p2p.NodeID) bool { return !w.s.alive(o) }) {
 		w.failed.Add(int64(len(strays)))
 		return nil
 	}

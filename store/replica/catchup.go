@@ -2,6 +2,7 @@ package replica
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"grapevine/p2p"
@@ -36,10 +37,11 @@ func (s *Store) noteCovered(peer p2p.NodeID, ps []store.Partition, generations [
 // every reachable owner. An owner that reaches no other for a while serves what it has,
 // as each side of a split network must, unless its copy has never been complete.
 func (s *Store) openCaughtUp() {
-	place := s.placement.Load()
+	place, peers := s.placement.Load(), sync.OnceValue(s.peers)
 	w := &completeWork{done: make(chan error, 1)}
 	for i, p := range s.partitions {
-		if generation := p.currentGeneration(); place.hold[i] && !p.ready() && s.isCovered(p, place.sets[i], place.own[i]) {
+		generation := p.currentGeneration()
+		if place.hold[i] && !p.ready() && s.mayOpen(p, place.sets[i].owners, peers(), place.own[i]) {
 			w.partitions = append(w.partitions, store.Partition(i))
 			w.generations = append(w.generations, generation)
 		}
@@ -62,24 +64,38 @@ func (s *Store) openCaughtUp() {
 	s.progress.raise()
 }
 
-func (s *Store) isCovered(p *partition, set *ownerSet, own bool) bool {
+// mayOpen reports whether a copy has caught up, given the other owners and all reachable members. If it finds
+// that the partition is lost, it records that.
+func (s *Store) mayOpen(p *partition, owners, peers []p2p.NodeID, own bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now := time.Now()
-	met := 0
-	for _, o := range set.owners {
-		if p.covered[o] {
-			met++
-		} else if s.alive(o) && !s.syncing.silentFor(o, now, silenceTimeout) {
-			return false
-		}
+	if !s.hasCovered(p, owners) {
+		return false
 	}
-	if !p.rec.complete {
-		// If all owners have the same writes, there is nothing more to fetch.
-		return met == len(set.owners) || met > 0 && p.whole
+	metOwner := len(owners) == 0 || slices.ContainsFunc(owners, p.hasMet)
+	switch {
+	case p.rec.complete:
+		alone := own && time.Since(p.since) > aloneGrace
+		return metOwner || alone
+	case slices.ContainsFunc(owners, p.wasComplete):
+		return true
+	case !metOwner || !s.hasCovered(p, peers): // each previous owner may have writes that the others lack
+		return false
+	case p.whole:
+		return true
 	}
-	alone := own && now.Sub(p.since) > aloneGrace
-	return met > 0 || len(set.owners) == 0 || alone
+	metAll := !slices.ContainsFunc(owners, func(o p2p.NodeID) bool { return !p.hasMet(o) })
+	if metAll && !p.lost.Swap(true) {
+		s.progress.raise()
+	}
+	return false
+}
+
+// hasCovered reports whether a copy has caught up with those of the nodes that answer. The caller holds p.mu.
+func (s *Store) hasCovered(p *partition, nodes []p2p.NodeID) bool {
+	return !slices.ContainsFunc(nodes, func(n p2p.NodeID) bool {
+		return !p.hasMet(n) && s.alive(n) && !s.syncing.silentFor(n, time.Now(), silenceTimeout)
+	})
 }
 
 // completeWork records that copies are complete.
@@ -110,11 +126,11 @@ func (w *completeWork) add(eb *engineBatch) error {
 }
 
 // allCaughtUp reports whether this node has caught up with every partition that it
-// stores.
+// stores, except the lost ones.
 func (s *Store) allCaughtUp() bool {
 	place := s.placement.Load()
 	for i, p := range s.partitions {
-		if place.hold[i] && !p.ready() {
+		if place.hold[i] && !p.ready() && !p.lost.Load() {
 			return false
 		}
 	}

@@ -62,6 +62,8 @@ type node struct {
 	db    *memdb.DB
 	store *replica.Store
 	up    bool
+
+	drained bool // it starts with a weight of 0
 }
 
 const (
@@ -117,6 +119,10 @@ func (c *cluster) start(id p2p.NodeID) *node {
 	} else {
 		n.db = n.db.Reopen()
 	}
+	weight := uint32(100)
+	if n.drained {
+		weight = 0
+	}
 	var found *ring.Cluster
 	if len(c.nodes) == 0 {
 		found = &ring.Cluster{ID: "test", PartitionBits: c.bits, Copies: 3}
@@ -139,7 +145,7 @@ func (c *cluster) start(id p2p.NodeID) *node {
 				(*listen)(id, e)
 			}
 		},
-		Self: id, Engine: engine, Stages: stages, Found: found, Weight: 100, Edge: c.edges[id],
+		Self: id, Engine: engine, Stages: stages, Found: found, Weight: weight, Edge: c.edges[id],
 		Transport: c.transport(net.Transport()), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed, Defaults: defaults,

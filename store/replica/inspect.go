@@ -58,7 +58,7 @@ func (h inspectHost) State(id store.Partition) inspect.State {
 	return inspect.State{
 		Stored: h.stores(id), Ready: p.ready(), Complete: p.rec.complete, Dropping: p.rec.dropping, HintBytes: p.rec.hinted,
 		Writes: p.vector.Len(), Rows: p.stats.rows, Bytes: p.stats.bytes, Marks: p.stats.marks, Log: p.stats.logged,
-		Transfer: p.transfer,
+		Lost: p.lost.Load(), Transfer: p.transfer,
 	}
 }
 

@@ -313,13 +313,10 @@ func TestACancelledLeaveRestoresTheRing(t *testing.T) {
 }
 
 // TestLeavingNodeResendsWritesThatAnOwnerLost restores an earlier state of an owner's disk when the
-// owner learns that the node is gone. The owner was known to have everything. The other owner is
-// down and has missed the write.
+// owner learns that the node is gone. The owner was known to have everything, and is the only other one.
 func TestLeavingNodeResendsWritesThatAnOwnerLost(t *testing.T) {
-	simulate(t, 3, lan, func(c *cluster) {
+	simulate(t, 2, lan, func(c *cluster) {
 		earlier := c.nodes[id(1)].db.Clone()
-		c.crash(id(2))
-		time.Sleep(2 * time.Second)
 		k := key(1, "k")
 		if r := c.write(context.Background(), id(0), put(k, "v")); r.Copies != 2 {
 			t.Fatalf("it stands on %d disks, want 2", r.Copies)
@@ -346,7 +343,6 @@ func TestLeavingNodeResendsWritesThatAnOwnerLost(t *testing.T) {
 		}
 		c.crash(id(0))
 		delete(c.nodes, id(0))
-		c.start(id(2))
 		c.settle()
 		c.serves(map[store.Key]string{k: "v"})
 	})

@@ -78,14 +78,28 @@ func (h memberHost) Alive(node p2p.NodeID) bool { return h.alive(node) }
 func (h memberHost) CaughtUp() bool             { return h.allCaughtUp() }
 func (h memberHost) FinishWrites() error        { return h.do(h.ctx, barrier(make(chan error, 1))) }
 
-func (h memberHost) Install(v *ring.View) error {
-	if err := h.cfg.Cluster.Bind(v.Cluster().ID); err != nil {
+func (h memberHost) Install(v *ring.View) error { return h.installWith(v, store.Batch{}) }
+
+// InstallFirst stores the founder's copies as complete: nothing has been written yet. All later copies descend from these.
+func (h memberHost) InstallFirst(v *ring.View) error {
+	var b store.Batch
+	rec := newRecord()
+	rec.complete = true
+	for p := range 1 << v.Cluster().PartitionBits {
+		b.Put(recordKey(store.Partition(p)), rec.encode())
+	}
+	return h.installWith(v, b)
+}
+
+// installWith commits a view together with a batch, and installs it.
+func (s *Store) installWith(v *ring.View, b store.Batch) error {
+	if err := s.cfg.Cluster.Bind(v.Cluster().ID); err != nil {
 		return err
 	}
-	b := store.Batch{Essential: true}
+	b.Essential = true
 	b.Put(metaKey(metaView), v.Append(nil))
-	if err := h.engine.Commit(h.ctx, &b); err != nil {
+	if err := s.engine.Commit(s.ctx, &b); err != nil {
 		return fmt.Errorf("ring view: %w", err)
 	}
-	return h.install(v)
+	return s.install(v)
 }

@@ -32,15 +32,18 @@ type partition struct {
 	// reachable owner had when this node became an owner of the partition. It changes only under
 	// mu.
 	caughtUp atomic.Bool
+	// lost reports whether this copy waits for a complete one, which no reachable member had. It changes
+	// only under mu.
+	lost atomic.Bool
 	// covered has the peers that this copy has caught up with since it was last
-	// marked stale: everything in their vectors was here.
+	// marked stale: everything in their vectors was here. The value says whether their copy was complete.
 	covered map[p2p.NodeID]bool
 	// generation is incremented whenever the copy is marked stale. Results from an earlier
 	// generation are ignored.
 	generation int
 	// taken counts the snapshots that were copied to this node.
 	taken int
-	// whole reports whether one of the covered peers had a complete copy.
+	// whole reports whether one of the covered peers had a complete copy. It stays set if that peer's disk goes.
 	whole bool
 	// suspect reports whether the rows may differ from those of another owner although
 	// the vectors are equal (repair.go).
@@ -88,11 +91,11 @@ func (p *partition) record() *record {
 	return p.rec
 }
 
-// empty reports whether nothing is stored here.
+// empty reports whether nothing is stored here, not even the knowledge that the partition has no rows.
 func (p *partition) empty() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.vector.Empty() && p.stats.rows == 0 && !p.rec.dropping
+	return p.vector.Empty() && p.stats.rows == 0 && !p.rec.dropping && !p.rec.complete
 }
 
 // peerMayLack reports whether this copy has writes that a peer may lack.
@@ -211,6 +214,7 @@ func (p *partition) reset() {
 // caller holds mu.
 func (p *partition) markStale() {
 	p.caughtUp.Store(false)
+	p.lost.Store(false)
 	p.whole = false
 	p.generation++
 	clear(p.covered)
@@ -237,10 +241,19 @@ func (p *partition) cover(peer p2p.NodeID, whole bool, generation int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.ready() && p.generation == generation {
-		p.covered[peer] = true
+		p.covered[peer] = p.covered[peer] || whole
 		p.whole = p.whole || whole
 	}
 }
+
+// hasMet reports whether this copy has caught up with a peer's. The caller holds mu.
+func (p *partition) hasMet(peer p2p.NodeID) bool {
+	_, met := p.covered[peer]
+	return met
+}
+
+// wasComplete is like hasMet, for a peer whose copy was complete.
+func (p *partition) wasComplete(peer p2p.NodeID) bool { return p.covered[peer] }
 
 // vectorDigest returns a hash that is equal for equal vectors and never 0.
 func (p *partition) vectorDigest() uint64 {
@@ -274,6 +287,7 @@ func (p *partition) open(generation int) {
 	defer p.mu.Unlock()
 	if p.generation == generation {
 		p.caughtUp.Store(true)
+		p.lost.Store(false)
 	}
 }
 

@@ -52,7 +52,7 @@ func (s *Store) needsMaintenance(id store.Partition, now time.Time) bool {
 	defer p.mu.Unlock()
 	rest := p.rec.snapshot.canFinish(p.vector)
 	if !s.stores(id) || p.rec.dropping || rest {
-		return p.rec.dropping || rest || !p.vector.Empty() || p.stats.rows > 0
+		return p.rec.dropping || rest || !p.vector.Empty() || p.stats.rows > 0 || p.rec.complete
 	}
 	if p.suspect && p.ready() && now.Sub(p.added) >= pruneQuiet {
 		return true

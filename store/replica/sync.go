@@ -268,7 +268,7 @@ func (s *Store) round(peer p2p.NodeID) error {
 	if reply.Same {
 		s.noteEqual(peer, shared, digests)
 		s.noteCovered(peer, shared, generations, reply.Incomplete)
-		return s.handOver(peer, place)
+		return errors.Join(s.handOver(peer, place), s.seekCopies(peer, place))
 	}
 	if len(reply.Digests) != len(shared) {
 		return fmt.Errorf("%d digests for %d partitions", len(reply.Digests), len(shared))
@@ -285,7 +285,7 @@ func (s *Store) round(peer p2p.NodeID) error {
 	if err = s.reconcileAll(peer, differing); err != nil && !errors.Is(err, store.ErrNoSpace) {
 		return err
 	}
-	return errors.Join(err, s.handOver(peer, place))
+	return errors.Join(err, s.handOver(peer, place), s.seekCopies(peer, place))
 }
 
 // sendDigest sends the digest that opens a round and records whether the peer answers.

@@ -99,16 +99,16 @@ func (s *Store) handleSync(_ context.Context, peer p2p.NodeID, request syncReque
 		return reply, nil
 	}
 	shared := place.shared(peer)
+	for _, p := range shared { // before the digests, which must not be older than a copy's completion
+		if !s.partitions[p].record().complete {
+			reply.Incomplete = append(reply.Incomplete, p)
+		}
+	}
 	digests := s.vectorDigests(shared)
 	if reply.Same = combine(digests) == request.Digest; reply.Same {
 		s.noteEqual(peer, shared, digests)
 	} else {
 		reply.Digests = digests
-	}
-	for _, p := range shared {
-		if !s.partitions[p].record().complete {
-			reply.Incomplete = append(reply.Incomplete, p)
-		}
 	}
 	return reply, nil
 }
@@ -131,7 +131,7 @@ func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsReque
 			return vecsReply{}, err
 		}
 		p := s.partitions[id]
-		mine := p.snapshot()
+		wasComplete, mine := p.record().complete, p.snapshot()
 		if s.stores(id) && !mine.Covers(theirs) {
 			behind.partitions = append(behind.partitions, id)
 		}
@@ -143,7 +143,7 @@ func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsReque
 		} else if s.stores(id) && p.record().complete && isFull() {
 			reply.Full = append(reply.Full, id)
 		}
-		if !p.record().complete {
+		if !wasComplete || !p.record().complete { // it may have changed while the vector was read
 			reply.Incomplete = append(reply.Incomplete, id)
 		}
 	}

@@ -138,6 +138,7 @@ func (w *world) settle() *fault {
 	began, deadline := time.Now(), time.Now().Add(settleTime)
 	for {
 		w.removeDeparted()
+		w.startLostEmpty()
 		f := w.unsettled()
 		if f != nil && f.invariant == readers.DatedRight && time.Since(began) < clock.JumpDelay {
 			deadline = time.Now().Add(settleTime) // most clocks were wrong, so their correction is a jump

@@ -1,11 +1,15 @@
 package simulation
 
 import (
+	"context"
+	"slices"
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/node"
 	"grapevine/store"
 	"grapevine/store/blocks"
+	"grapevine/store/replica"
 )
 
 // coordinated records every write that a node coordinated and synced.
@@ -102,5 +106,36 @@ func (w *world) reweigh(a Action) {
 		w.stop(p)
 		p.weight = uint32(a.N)
 		w.start(p)
+	}
+}
+
+// startLostEmpty gives up the partitions of which no disk has a complete copy, as an operator would. Unless a disk
+// was lost there must be none, so they then stay unavailable and fail the check.
+func (w *world) startLostEmpty() {
+	var nodes []*node.Node
+	for _, p := range w.peers {
+		if n, _ := p.running(); n != nil && n.Store().Ring() != nil {
+			nodes = append(nodes, n)
+		} else if !p.gone {
+			return
+		}
+	}
+	at := slices.IndexFunc(nodes, func(n *node.Node) bool {
+		return slices.ContainsFunc(n.Store().Status(), func(p replica.PartitionStatus) bool { return p.Lost })
+	})
+	if at < 0 || w.ledger.now() == 0 {
+		return
+	}
+	var lost []store.Partition
+	for p := range store.Partition(1 << partitionBits) {
+		lost = append(lost, p)
+	}
+	for _, n := range nodes { // each, because they may not all reach one another yet
+		holders, _ := n.Store().CompleteCopies(context.Background())
+		lost = slices.DeleteFunc(lost, func(p store.Partition) bool { return len(holders[p]) > 0 })
+	}
+	if len(lost) > 0 {
+		err := nodes[at].Store().StartEmpty(context.Background(), lost, nil)
+		w.trace.event("  %s starts partitions %v empty: %v", nodes[at].ID(), lost, err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 // promised for it. It is safe for concurrent use.
 type ledger struct {
 	mu     sync.Mutex
-	losses int // number of disks lost, rolled back or forgotten so far
+	losses int // number of disks lost or rolled back so far
 	writes map[store.Seen]*written
 	keys   []store.Key // in the order of their first write
 	rows   map[store.Key][]change
@@ -114,7 +114,7 @@ func valueOf(change crdt.Row) []byte {
 	return nil
 }
 
-// lose counts a disk that was lost, rolled back or forgotten.
+// lose counts a disk that was lost or rolled back.
 func (l *ledger) lose() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -58,15 +58,13 @@ func hasLeft(left <-chan struct{}) bool {
 	}
 }
 
-// forget makes a node forget another that is down. The disk of the forgotten node counts
-// as lost.
+// forget makes a node forget another that is down. That excuses no loss, since its disk returns by the next check.
 func (w *world) forget(a Action) {
 	p := w.peer(a.Peer)
 	n, _ := w.peer(a.Node).running()
 	if n == nil || p == nil || p.up() || w.others(p) == 0 {
 		return
 	}
-	w.lose()
 	w.forgetSeenBirths(p)
 	if err := n.Store().Forget(p.id); err != nil {
 		w.trace.event("  %s is not forgotten: %v", p.id, err)
@@ -82,7 +80,6 @@ func (w *world) forgetDeparted() {
 		if !p.gone || slices.ContainsFunc(w.peers, func(o *peer) bool { return o.seesAsGone(p) }) {
 			continue
 		}
-		w.lose()
 		for _, o := range w.peers {
 			if n, _ := o.running(); n != nil && n.Store().Forget(p.id) == nil {
 				w.trace.event("  %s forgets %s", o.id, p.id)

@@ -29,6 +29,7 @@ type State struct {
 	Stored    bool // the ring gives this node a copy
 	Ready     bool // it has caught up
 	Complete  bool // it has caught up at some time
+	Lost      bool // it is not complete, nor is that of any reachable member
 	Dropping  bool // its entries are being deleted
 	HintBytes int64
 	Writes    uint64 // dots applied
@@ -52,6 +53,7 @@ type PartitionStatus struct {
 	Stored     bool         // the ring assigns this node a copy
 	CaughtUp   bool         // and serves reads from it
 	Incomplete bool         // this copy has never been complete
+	Lost       bool         // nor has any other on a reachable member, so the partition is unavailable
 	Hint       bool         // kept for the owners, as a hint
 	Moved      bool         // others own it now; kept until every owner has proved its own copy
 	Writes     uint64       // dots applied
@@ -122,6 +124,7 @@ func describe(n Node, r *ring.Ring, p store.Partition) PartitionStatus {
 	st.VectorSum = n.VectorSum(p)
 	st.CaughtUp = s.Stored && s.Ready
 	st.Incomplete = s.Stored && !s.Complete
+	st.Lost = s.Stored && s.Lost
 	st.Hint = !s.Stored && s.HintBytes > 0
 	st.Moved = !s.Stored && !st.Hint
 	st.Writes, st.Rows, st.Bytes, st.Log = s.Writes, s.Rows, s.Bytes, s.Log

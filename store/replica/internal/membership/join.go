@@ -23,7 +23,12 @@ func (mg *Manager) Found(cluster ring.Cluster) error {
 		Node: mg.cfg.Self, Replica: mg.node.Replica(), State: ring.Active,
 		Weight: mg.weight(0), Zone: mg.cfg.Zone, Epoch: 1,
 	})
-	return mg.adopt(v)
+	mg.adopting <- struct{}{}
+	defer func() { <-mg.adopting }()
+	if mg.node.Ring() != nil {
+		return ring.ErrOtherCluster
+	}
+	return mg.node.InstallFirst(v)
 }
 
 // LearnView waits until this node has a view. It returns false if the Manager's context ends first.

@@ -108,7 +108,7 @@ func (mg *Manager) Stay(ctx context.Context) error {
 func (mg *Manager) Leaving() bool { return mg.leaving.begun() }
 
 // Left returns a channel that is closed when this node has left the ring and the
-// reachable owners have confirmed that they have all its data. The process may then end.
+// owners have confirmed that they have all its data. The process may then end.
 func (mg *Manager) Left() <-chan struct{} { return mg.leaving.left }
 
 // Forget removes a dead member from the ring. Others take over its partitions from the
@@ -134,7 +134,8 @@ func (mg *Manager) Forget(id p2p.NodeID) error {
 }
 
 // successorsReady reports whether this node can leave the ring: the nodes that will own its
-// partitions store them already and have caught up.
+// partitions store them already and have caught up. That includes owners that are down, or a write
+// would be left on fewer disks than it was.
 func (mg *Manager) successorsReady(v *ring.View) bool {
 	without := v.Clone()
 	m, _ := without.Member(mg.cfg.Self)
@@ -150,13 +151,11 @@ func (mg *Manager) successorsReady(v *ring.View) bool {
 		}
 		ownsAny = true
 		for _, o := range next.Owners(p) {
-			if mg.node.Alive(o) || !now.Owns(o, p) {
-				successors[o] = append(successors[o], p)
-			}
+			successors[o] = append(successors[o], p)
 		}
 	}
 	for successor, ps := range successors {
-		if !mg.node.PeerCaughtUp(successor, ps) {
+		if !mg.node.Alive(successor) || !mg.node.PeerCaughtUp(successor, ps) {
 			return false
 		}
 	}

@@ -25,17 +25,19 @@ type Node interface {
 	Ring() *ring.Ring
 	// Install makes a view durable and then current. Calls do not overlap.
 	Install(*ring.View) error
+	// InstallFirst is like Install, for the view with which this node founds a cluster.
+	InstallFirst(*ring.View) error
 	// Replica returns the current incarnation of this node's disk.
 	Replica() causal.Replica
 	// Alive reports whether a node can be reached.
 	Alive(p2p.NodeID) bool
-	// CaughtUp reports whether this node has caught up with every partition that it stores.
+	// CaughtUp reports whether this node has caught up with every partition that it stores and that is not lost.
 	CaughtUp() bool
 	// PeerCaughtUp asks a peer whether it stores some partitions and has caught up with them.
 	PeerCaughtUp(p2p.NodeID, []store.Partition) bool
 	// FinishWrites waits until the writes that are queued on this node are committed.
 	FinishWrites() error
-	// HandedOver asks the reachable owners whether they have everything that is stored here.
+	// HandedOver asks all owners whether they have everything that is stored here.
 	HandedOver() bool
 }
 

@@ -36,6 +36,8 @@ func (n *fakeNode) PeerCaughtUp(p2p.NodeID, []store.Partition) bool { return !n.
 func (n *fakeNode) FinishWrites() error                             { return nil }
 func (n *fakeNode) HandedOver() bool                                { return !n.holdsData.Load() }
 
+func (n *fakeNode) InstallFirst(v *ring.View) error { return n.Install(v) }
+
 func (n *fakeNode) Install(v *ring.View) error {
 	n.ring.Store(ring.New(v))
 	select {

@@ -1,0 +1,111 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
+)
+
+// A copy becomes complete only by catching up with a complete one. A partition without any is lost, and is not
+// served. This file searches for complete copies, and creates them. See "Lost partitions" in DESIGN.md.
+
+// seekCopies asks a peer for the partitions of which no reachable owner has a complete copy. The peer may be a
+// previous owner.
+func (s *Store) seekCopies(peer p2p.NodeID, place *placement) error {
+	var sought []store.Partition
+	for i, set := range place.sets {
+		isShared := slices.Contains(set.peers, peer) // the round has compared it already
+		if place.hold[i] && !isShared && s.lacksSource(s.partitions[i], set) {
+			sought = append(sought, store.Partition(i))
+		}
+	}
+	return s.reconcileAll(peer, sought)
+}
+
+// lacksSource reports whether a copy has caught up with the reachable owners, and is as incomplete as they are.
+func (s *Store) lacksSource(p *partition, set *ownerSet) bool {
+	if p.ready() {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.rec.complete && s.hasCovered(p, set.owners) && !slices.ContainsFunc(set.owners, p.wasComplete)
+}
+
+// CompleteCopies asks all reachable members, and returns for each partition those that have a complete copy,
+// including this node. It also returns the members that did not answer. This node must know the ring.
+func (s *Store) CompleteCopies(ctx context.Context) (holders [][]p2p.NodeID, silent []p2p.NodeID) {
+	holders = make([][]p2p.NodeID, len(s.partitions))
+	all := make([]store.Partition, len(s.partitions))
+	for i, p := range s.partitions {
+		if all[i] = store.Partition(i); p.record().complete {
+			holders[i] = append(holders[i], s.cfg.Self)
+		}
+	}
+	for _, peer := range s.peers() {
+		for ps := range slices.Chunk(all, wire.MaxVectors) {
+			answer, err := s.exchangeVectors(ctx, peer, ps)
+			if err != nil {
+				silent = append(silent, peer)
+				break
+			}
+			for _, p := range ps {
+				if !slices.Contains(answer.incomplete(), p) {
+					holders[p] = append(holders[p], peer)
+				}
+			}
+		}
+	}
+	return holders, silent
+}
+
+// StartEmpty declares this node's copies of lost partitions complete, whether or not it owns them. The owners then
+// catch up with those copies, and serve. The caller must have checked that no member has a complete copy.
+//
+// first are puts in one of the partitions, or none. No reader sees that partition without them.
+func (s *Store) StartEmpty(ctx context.Context, lost []store.Partition, first []store.Mutation) error {
+	if len(first) > 0 {
+		w := store.Write{Mutations: first}
+		p, size, err := s.admit(&w)
+		if err != nil {
+			return err
+		}
+		_, err = s.asHint(ctx, p, w, size, wire.Demand{}, store.Default, time.Time{})
+		if errors.Is(err, wire.ErrNotServing) { // this node has just started
+			return store.ErrUnavailable
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return s.do(ctx, &startWork{partitions: lost, done: make(chan error, 1)})
+}
+
+// startWork marks copies as complete.
+type startWork struct {
+	partitions []store.Partition
+	refused    error
+	done       chan error
+}
+
+func (w *startWork) size() int64      { return 0 }
+func (w *startWork) finish(err error) { w.done <- errors.Join(err, w.refused) }
+func (w *startWork) wait() error      { return <-w.done }
+
+func (w *startWork) add(eb *engineBatch) error {
+	if slices.ContainsFunc(w.partitions, func(p store.Partition) bool { return eb.peek(p).dropping }) {
+		w.refused = store.ErrUnavailable
+		return nil
+	}
+	for _, p := range w.partitions {
+		rec := eb.record(p)
+		rec.complete = true
+		rec.inherited.Clear()
+	}
+	return nil
+}
