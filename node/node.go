@@ -411,7 +411,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate, HasOverdue: n.restoring.HasOverdue,
 		Problems: n.withWrongDomain(n.withRefusedNodes(n.problems)),
-		Revoke:   n.keeper.Revoke, Roster: members, Revoked: n.isRevoked,
+		Revoke:   n.keeper.Revoke, Roster: members, Revoked: n.isRevoked, Policy: n.policy,
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
 		Founding:  n.deps.Founding, SystemClock: n.systemClock, ClockProblem: n.clock.Problem,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,

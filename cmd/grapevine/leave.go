@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"grapevine/node"
+	"grapevine/node/apitypes"
 	"grapevine/node/client"
 	"grapevine/node/ops/health"
 )
@@ -26,7 +27,8 @@ type leaveVerb struct {
 // Help implements kong.HelpProvider.
 func (leaveVerb) Help() string {
 	return `The node copies its data to the others, leaves the cluster, prints {"event":"left",…} and exits with 0.
-The cluster keeps serving reads and writes. To preview what would move:
+The cluster keeps serving reads and writes. The node waits for those that are down, until they are
+back or forgotten. To preview what would move:
 
   grapevine ring plan --remove 7Qx3fK2a
   grapevine leave --data /var/lib/grapevine
@@ -61,7 +63,11 @@ func (v *leaveVerb) Run(c *console) error {
 	if v.Cancel {
 		return cancelLeave(c, api)
 	}
-	fmt.Fprint(c.err, copiesAtRisk(members))
+	ring, err := api.Ring(c.ctx)
+	if err != nil {
+		return c.withAdvice(err)
+	}
+	fmt.Fprint(c.err, leaveWarnings(members, ring.Copies))
 	if err := v.confirm(c, "remove node %s from its cluster for good", nameAndID(selfOf(members))); err != nil {
 		return err
 	}
@@ -91,12 +97,25 @@ func (v *leaveVerb) Run(c *console) error {
 	return nil
 }
 
-// copiesAtRisk returns a warning for each member that is down, since a leaving node does not wait for those that own its data already.
-func copiesAtRisk(members []client.Member) (warnings string) {
+// leaveWarnings says for whom a departure will wait, and whether it leaves fewer nodes than copies.
+func leaveWarnings(members []client.Member, copies int) (warnings string) {
+	staying := 0
 	for _, m := range members {
-		if !m.Alive && m.RingState == "active" && m.Weight > 0 {
-			warnings += "Warning: node " + nameAndID(m) + " is down, so some data may be left with a single copy. Start or replace it first.\n"
+		if m.Self && m.Weight == 0 {
+			return ""
 		}
+		if m.Self || m.RingState != "active" || m.Weight == 0 {
+			continue
+		}
+		if staying++; !m.Alive {
+			warnings += "Warning: node " + nameAndID(m) + " is down. The departure waits until it is back or forgotten.\n"
+		}
+	}
+	switch {
+	case staying == 1 && copies > 1:
+		warnings += "Warning: one node will have the only copy of everything. If its disk fails, only a backup helps.\n"
+	case staying > 1 && staying < copies:
+		warnings += fmt.Sprintf("Warning: the data will have %d copies instead of %d.\n", staying, copies)
 	}
 	return warnings
 }
@@ -234,19 +253,25 @@ func (d *leaveWatcher) progress(h client.Health) string {
 		if h.Partitions.Owned > 0 {
 			text = "leaving: the other nodes are copying " + count(h.Partitions.Owned, "partition")
 		}
-		for _, p := range h.Problems {
-			if strings.Contains(p.What, health.BlocksLeave) {
-				text += "\n- " + d.names.In(p.What) + "\n  To do: " + d.c.adaptAdvice(d.names.Short(p.Do), operator{})
-			}
-		}
-		return text
+		return text + d.blockers(h)
 	case "gone":
-		if h.Kept.Moved == 0 {
+		if h.Kept.Moved+h.Kept.Hints == 0 {
 			return "out of the ring: all partitions are handed over; waiting for the node to stop"
 		}
-		return fmt.Sprintf("out of the ring: waiting for the other nodes to confirm their copies of %s", count(h.Kept.Moved, "partition"))
+		return "out of the ring: waiting for the other nodes to confirm their copies of " +
+			count(h.Kept.Moved+h.Kept.Hints, "partition") + d.blockers(h)
 	}
 	return "about to leave"
+}
+
+// blockers lists the problems that a departure waits for.
+func (d *leaveWatcher) blockers(h client.Health) (text string) {
+	for _, p := range h.Problems {
+		if strings.Contains(p.What, health.BlocksLeave) || p.What == health.OwnsLost {
+			text += "\n- " + d.names.In(p.What) + "\n  To do: " + d.c.adaptAdvice(d.names.Short(p.Do), operator{})
+		}
+	}
+	return text
 }
 
 type forgetVerb struct {
@@ -254,6 +279,7 @@ type forgetVerb struct {
 	destructive `embed:""`
 	Member      string `arg:"" name:"node" help:"The name, id or short id of the node, from grapevine peers."`
 	Revoke      bool   `help:"Also bar the node for good, even if it is running or has left. Use this for a machine that was stolen or sold."`
+	AcceptLoss  bool   `env:"-" help:"Go ahead although the node may have the last copy of some partitions."`
 }
 
 // Help implements kong.HelpProvider.
@@ -264,6 +290,9 @@ that only the lost node had are gone; if it does come back, it joins as a new no
   grapevine status
   grapevine forget 7Qx3fK2a --secret-file secret
   grapevine forget web-3 --revoke --secret-file secret
+
+If no other running owner has a copy of a partition, it refuses without --accept-loss. Such a partition
+is then unavailable until one of its disks returns, or you run grapevine repair --start-empty.
 
 To remove a running node, use grapevine leave.`
 }
@@ -290,7 +319,10 @@ func (v *forgetVerb) Run(c *console) error {
 	if err := v.confirm(c, "forget node %s and the writes that only it has", target); err != nil {
 		return err
 	}
-	d, err := api.Forget(c.ctx, v.Member)
+	d, err := v.remove(c, api.Forget, api.ForgetWithLoss)
+	if _, hasAdvice := errors.AsType[*hinted](err); hasAdvice {
+		return err
+	}
 	switch client.StatusOf(err) {
 	case 404:
 		return &hinted{err, "`grapevine ring` lists the members; give a name, an id or a short id"}
@@ -307,11 +339,33 @@ func (v *forgetVerb) Run(c *console) error {
 	return nil
 }
 
+// removal is a call that takes a node out of the ring.
+type removal func(ctx context.Context, node string) (client.Departure, error)
+
+// remove tries the safe call first, even with --accept-loss, since its refusal says what would be lost.
+func (v *forgetVerb) remove(c *console, safely, withLoss removal) (client.Departure, error) {
+	d, err := safely(c.ctx, v.Member)
+	refusal, ok := errors.AsType[*client.Problem](err)
+	switch {
+	case !ok || refusal.Field != apitypes.AcceptLoss:
+		return d, err
+	case !v.AcceptLoss:
+		return d, &hinted{err, "nothing was changed; start the nodes that are down or, if their disks are gone, add --accept-loss"}
+	}
+	if err := v.ask(c, "Warning: "+refusal.Detail+". They stay unavailable until a disk with a copy returns."); err != nil {
+		return d, err
+	}
+	return withLoss(c.ctx, v.Member)
+}
+
 func (v *forgetVerb) revoke(c *console, target string) error {
 	if err := v.confirm(c, "bar node %s for good, and forget the writes that only it has", target); err != nil {
 		return err
 	}
-	d, err := c.client.RevokeNode(c.ctx, v.Member)
+	d, err := v.remove(c, c.client.RevokeNode, c.client.RevokeNodeWithLoss)
+	if _, hasAdvice := errors.AsType[*hinted](err); hasAdvice {
+		return err
+	}
 	if client.StatusOf(err) == 404 {
 		return &hinted{err, "`grapevine peers` lists the nodes; give a name, an id or a short id"}
 	}

@@ -123,12 +123,18 @@ func TestWaitingForLeaveTimesOut(t *testing.T) {
 	}
 }
 
-func TestLeaveWarnsOfOwnersThatAreDown(t *testing.T) {
-	got := copiesAtRisk([]client.Member{
-		{Name: "up", RingState: "active", Weight: 100, Alive: true}, {Name: "crashed", RingState: "active", Weight: 100},
-		{Name: "forgotten", RingState: "gone", Weight: 100}, {Name: "empty", RingState: "active"},
-	})
-	if strings.Count(got, "Warning") != 1 || !strings.Contains(got, "crashed") {
-		t.Errorf("got %q", got)
+func TestLeaveWarnsOfOwnersThatAreDownAndOfFewerCopies(t *testing.T) {
+	self := client.Member{Self: true, RingState: "active", Weight: 100, Alive: true}
+	up, crashed := client.Member{RingState: "active", Weight: 100, Alive: true}, self
+	crashed.Name, crashed.Self, crashed.Alive = "crashed", false, false
+	forgotten, empty := client.Member{RingState: "gone", Weight: 100}, client.Member{RingState: "active"}
+	for want, members := range map[string][]client.Member{
+		"crashed":               {self, up, up, crashed, forgotten, empty},
+		"2 copies instead of 3": {self, up, up, forgotten, empty},
+		"the only copy":         {self, up},
+	} {
+		if got := leaveWarnings(members, 3); strings.Count(got, "Warning") != 1 || !strings.Contains(got, want) {
+			t.Errorf("got %q, want one warning with %q", got, want)
+		}
 	}
 }

@@ -3,7 +3,9 @@ package main
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
+	"strings"
 	"time"
 
 	"grapevine/node/client"
@@ -125,7 +127,10 @@ func (v *tokenVerb) key(secret config.Secret) (string, error) {
 }
 
 type repairVerb struct {
-	operator `embed:""`
+	operator    `embed:""`
+	destructive `embed:""`
+
+	StartEmpty bool `env:"-" help:"Serve the lost partitions again, without their data."`
 }
 
 // Help implements kong.HelpProvider.
@@ -133,7 +138,10 @@ func (repairVerb) Help() string {
 	return `Nodes continuously compare their data and copy what differs, so you rarely need this. It makes one
 node sync with all others immediately.
 
-  grapevine repair --data /var/lib/grapevine`
+  grapevine repair --data /var/lib/grapevine
+
+Use --start-empty only when no disk with a copy of the lost partitions will return. It closes sign-up,
+and makes the community members-only if its settings are lost.`
 }
 
 func (repairVerb) onOneNode() bool { return true }
@@ -143,6 +151,9 @@ func (v *repairVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
+	if v.StartEmpty {
+		return v.startEmpty(c, api)
+	}
 	if err := api.Repair(c.ctx); err != nil {
 		return c.withAdvice(err)
 	}
@@ -151,4 +162,22 @@ func (v *repairVerb) Run(c *console) error {
 	}
 	fmt.Fprintln(c.out, "the node is now comparing its data with all others")
 	return nil
+}
+
+func (v *repairVerb) startEmpty(c *console, api *client.Client) error {
+	if err := v.confirm(c, "give up the data of all lost partitions, and close sign-up"); err != nil {
+		return err
+	}
+	loss, err := api.StartEmpty(c.ctx)
+	if client.StatusOf(err) == http.StatusConflict {
+		return &hinted{err, "nothing was changed; `grapevine status` shows the state of each node"}
+	}
+	if err != nil {
+		return c.withAdvice(err)
+	}
+	if len(loss.Partitions) == 0 {
+		return c.say(loss, "no partition is lost; nothing was changed")
+	}
+	done := fmt.Sprintf("starting %s empty; `grapevine status` shows when that is done", count(len(loss.Partitions), "partition"))
+	return c.say(loss, strings.Join(append([]string{done}, loss.ToDo...), "\n"))
 }

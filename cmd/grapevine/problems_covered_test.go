@@ -36,7 +36,6 @@ var notFollowed = map[string]string{
 	"refuse signatures with a":  "it takes other servers with other clocks",
 	"a loopback address":        "such a node is reported as cut off instead",
 	"for %s, down":              "such a node is reported as down instead",
-	"no reachable node has a":   "its owners are reported as down instead",
 	"split into groups":         "the other side is reported as cut off instead",
 	"is alive, but":             "it lasts only until the failure detector notices",
 	"nodes disagree":            "it lasts only until the next exchange of views",

@@ -16,6 +16,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/p2p/simnet"
+	"grapevine/store/replica"
 	"grapevine/testnet/simcluster"
 )
 
@@ -63,6 +64,27 @@ func down(nodes ...int) func(*simulatedSite) {
 	}
 }
 
+// losePartition forgets all owners of a partition.
+func losePartition(s *simulatedSite) {
+	time.Sleep(time.Minute) // previous owners drop their copies
+	status := s.Nodes[0].Store().Status()
+	at := slices.IndexFunc(status, func(p replica.PartitionStatus) bool { return !slices.Contains(p.Owners, "node-a") })
+	owners := status[at].Owners
+	for i, n := range s.Nodes {
+		if slices.Contains(owners, n.Name) {
+			s.Crash(i)
+		}
+	}
+	time.Sleep(time.Minute)
+	for _, o := range owners {
+		if out, ok := s.try("forget --yes " + string(o)); ok || !strings.Contains(out, "add --accept-loss") {
+			s.T.Fatalf("forget does not refuse to drop the last copy: %s", out)
+		}
+		s.says("forget --accept-loss "+string(o), "")
+	}
+	time.Sleep(time.Minute)
+}
+
 func startAgain(s *simulatedSite, a advice) {
 	a.has("start")
 	for i, n := range s.Nodes {
@@ -90,6 +112,8 @@ func membershipProblems() []problem {
 			a.run("forget", "NODE", "node-c")
 			a.run("forget", "NODE", "node-d")
 		}},
+		{"no reachable node has a", 6, losePartition, startAgain},
+		{"no reachable node has a", 6, losePartition, func(_ *simulatedSite, a advice) { a.run("repair") }},
 		{"with only two nodes", 2, down(1), startAgain},
 		{"reaches only half", 4, down(2, 3), startAgain},
 		{"it is probably cut off itself", 5, func(s *simulatedSite) { s.Split() }, fixNetwork},

@@ -95,6 +95,16 @@ type Departure struct {
 	State string `json:"state" doc:"Its state in the ring now: leaving or gone."`
 }
 
+// AcceptLoss is the parameter without which a node is not forgotten if it may have the last copy of a partition.
+const AcceptLoss = "accept_loss"
+
+// Loss describes lost partitions that have started empty.
+type Loss struct {
+	Partitions []int    `json:"partitions" nullable:"false" doc:"Empty if none was lost, and nothing was changed."`
+	Settings   bool     `json:"settings" doc:"Whether the community's settings were in one of them."`
+	ToDo       []string `json:"to_do" nullable:"false" doc:"What was closed, and what must be made again."`
+}
+
 // RingChanges are the hypothetical changes to plan for. Joins and leaves in progress are always
 // assumed to complete.
 type RingChanges struct {

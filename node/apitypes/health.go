@@ -82,6 +82,7 @@ type PartitionCounts struct {
 	Owned           int `json:"owned" doc:"Partitions that the node owns."`
 	CaughtUp        int `json:"caught_up" doc:"Owned partitions that are caught up."`
 	UnderReplicated int `json:"under_replicated" doc:"Owned partitions that have an owner that is down."`
+	Lost            int `json:"lost,omitempty" doc:"Owned partitions of which no reachable node has a complete copy."`
 	Coming          int `json:"coming" doc:"Partitions that the node will own once it has copied them and pending joins and leaves are complete."`
 	ComingCaughtUp  int `json:"coming_caught_up" doc:"Future partitions that are fully copied."`
 }

@@ -34,6 +34,7 @@ type (
 	Owner       = apitypes.Owner
 	Faults      = apitypes.Faults
 	Departure   = apitypes.Departure
+	Loss        = apitypes.Loss
 	RingChanges = apitypes.RingChanges
 	Plan        = apitypes.Plan
 	PlanNode    = apitypes.PlanNode

@@ -69,9 +69,21 @@ func (c *Client) Leave(ctx context.Context) (out Departure, err error) {
 
 // Forget removes a node that will not return, given its id or short id. The other owners
 // restore its copies. Data that only that node had is lost, unless it returns after all.
-// Forget needs the operator token, and fails with 409 if the node is alive.
+// Forget needs the operator token, and fails with 409 if the node is alive or may have the last copy of a partition.
 func (c *Client) Forget(ctx context.Context, node string) (out Departure, err error) {
 	return out, c.call(ctx, "POST", "/v1/cluster/forget/"+url.PathEscape(node), nil, &out)
+}
+
+// ForgetWithLoss is like Forget, but also drops the last copy of a partition. That partition is then unavailable
+// until one of its disks returns, or StartEmpty is called.
+func (c *Client) ForgetWithLoss(ctx context.Context, node string) (out Departure, err error) {
+	return out, c.call(ctx, "POST", "/v1/cluster/forget/"+url.PathEscape(node)+"?accept_loss=true", nil, &out)
+}
+
+// StartEmpty serves the lost partitions again, without their data, and closes sign-up. It needs the operator
+// token, and fails with 409 while a member does not answer.
+func (c *Client) StartEmpty(ctx context.Context) (out Loss, err error) {
+	return out, c.call(ctx, "POST", "/v1/cluster/start-empty", nil, &out)
 }
 
 // Repair makes the node compare its data with all other nodes at once, instead of one

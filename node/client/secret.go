@@ -21,6 +21,11 @@ func (c *Client) RevokeNode(ctx context.Context, node string) (out Departure, er
 	return out, c.call(ctx, "POST", "/v1/cluster/revoke/"+url.PathEscape(node), nil, &out)
 }
 
+// RevokeNodeWithLoss is like RevokeNode, but drops last copies as ForgetWithLoss does.
+func (c *Client) RevokeNodeWithLoss(ctx context.Context, node string) (out Departure, err error) {
+	return out, c.call(ctx, "POST", "/v1/cluster/revoke/"+url.PathEscape(node)+"?accept_loss=true", nil, &out)
+}
+
 // Secret describes the cluster secret, without revealing it. It needs the operator token.
 func (c *Client) Secret(ctx context.Context) (out Secret, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/secret", nil, &out)

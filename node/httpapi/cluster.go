@@ -208,15 +208,29 @@ func (a *api) operateRoutes() {
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "forget", Method: http.MethodPost, Path: "/v1/cluster/forget/{node}", Tags: tags,
-		Summary:     "Remove a node that will never come back, and restore its copies on the others",
-		Description: "409 when the node is alive: use leave instead. A forgotten node that returns joins again.",
+		Summary: "Remove a node that will never come back, and restore its copies on the others",
+		Description: "409 when the node is alive: use leave instead. 409 that names accept_loss when it may have the last " +
+			"copy of a partition. A forgotten node that returns joins again.",
 
 		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusConflict},
 	}, func(ctx context.Context, in *struct {
 		Node string `path:"node" maxLength:"128" doc:"The node's ID, or its short ID if that is unique."`
+
+		AcceptLoss bool `query:"accept_loss" doc:"Go ahead although the node may have the last copy of some partitions."`
 	}) (*departureReply, error) {
-		d, err := a.Cluster.Forget(ctx, in.Node)
+		d, err := a.Cluster.Forget(ctx, in.Node, in.AcceptLoss)
 		return &departureReply{d}, err
+	})
+	register(a, operator, huma.Operation{
+		OperationID: "start-empty", Method: http.MethodPost, Path: "/v1/cluster/start-empty", Tags: tags,
+		Summary: "Serve the lost partitions again, without their data",
+		Description: "Sign-up is closed first. If the community's settings are lost, it also becomes members-only. " +
+			"409 while a member does not answer, or on a node that stores no data.",
+
+		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusConflict},
+	}, func(ctx context.Context, _ *struct{}) (*lossReply, error) {
+		loss, err := a.Cluster.StartEmpty(ctx)
+		return &lossReply{loss}, err
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "repair", Method: http.MethodPost, Path: "/v1/cluster/repair", Tags: tags,
@@ -229,6 +243,7 @@ func (a *api) operateRoutes() {
 
 type (
 	overviewReply struct{ Body apitypes.Overview }
+	lossReply     struct{ Body apitypes.Loss }
 	historyReply  struct{ Body apitypes.History }
 )
 

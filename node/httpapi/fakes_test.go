@@ -401,11 +401,14 @@ func (f fakeCluster) ConfirmCluster(context.Context) error { return nil }
 func (f fakeCluster) Leave(ctx context.Context) (client.Departure, error) {
 	return client.Departure{Node: "node-a", State: "leaving"}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
-func (f fakeCluster) Forget(ctx context.Context, node string) (client.Departure, error) {
+func (f fakeCluster) Forget(ctx context.Context, node string, _ bool) (client.Departure, error) {
 	return client.Departure{Node: node, State: "gone"}, f.recordRefs(node).do(ctx, social.Identity{}, social.PageRequest{})
 }
-func (f fakeCluster) Revoke(ctx context.Context, node string) (client.Departure, error) {
-	return f.Forget(ctx, node)
+func (f fakeCluster) Revoke(ctx context.Context, node string, acceptLoss bool) (client.Departure, error) {
+	return f.Forget(ctx, node, acceptLoss)
+}
+func (f fakeCluster) StartEmpty(ctx context.Context) (client.Loss, error) {
+	return client.Loss{Partitions: []int{}, ToDo: []string{}}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Status() client.Secret {
 	return client.Secret{ID: "0123abcd", Earlier: []string{}, Revoked: []string{}}

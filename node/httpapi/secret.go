@@ -30,8 +30,10 @@ func (a *api) secretRoutes() {
 		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusConflict},
 	}, func(ctx context.Context, in *struct {
 		Node string `path:"node" maxLength:"128" doc:"The node's ID, or its name or short ID if that is unique."`
+
+		AcceptLoss bool `query:"accept_loss" doc:"Go ahead although the node may have the last copy of some partitions."`
 	}) (*departureReply, error) {
-		d, err := a.Cluster.Revoke(ctx, in.Node)
+		d, err := a.Cluster.Revoke(ctx, in.Node, in.AcceptLoss)
 		return &departureReply{d}, err
 	})
 	register(a, operator, huma.Operation{

@@ -197,10 +197,12 @@ type Cluster interface {
 	RenewCertificate(ctx context.Context) (apitypes.Certificate, error)
 	// ConfirmCluster records that this node has not founded its cluster by mistake.
 	ConfirmCluster(ctx context.Context) error
-	// Forget removes another node, given its id or short id.
-	Forget(ctx context.Context, node string) (apitypes.Departure, error)
+	// Forget removes another node, given its id or short id. Without acceptLoss, it refuses to drop a last copy.
+	Forget(ctx context.Context, node string, acceptLoss bool) (apitypes.Departure, error)
 	// Revoke is like Forget, but also bars the node for good.
-	Revoke(ctx context.Context, node string) (apitypes.Departure, error)
+	Revoke(ctx context.Context, node string, acceptLoss bool) (apitypes.Departure, error)
+	// StartEmpty serves the lost partitions again, without their data.
+	StartEmpty(ctx context.Context) (apitypes.Loss, error)
 	// Repair starts a round of anti-entropy with all peers.
 	Repair(ctx context.Context) error
 }

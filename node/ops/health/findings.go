@@ -82,7 +82,7 @@ func (s Reports) complaints() (found []apitypes.Finding) {
 	var first []apitypes.HealthProblem
 	for _, v := range s.Nodes {
 		for _, p := range v.Health.Problems {
-			if s.explained(v, p) {
+			if s.explained(v, p) || p.What == OwnsLost {
 				continue
 			}
 			if by[p] == nil {
@@ -123,10 +123,14 @@ func (s Reports) underReplicated() (found []apitypes.Finding) {
 		}
 	}
 	if len(none) > 0 {
+		do := "bring back the nodes that are down; until then that data cannot be read"
+		if s.hasLost() {
+			do = LostAdvice
+		}
 		found = append(found, apitypes.Finding{
 			Severity: apitypes.HealthFailing,
 			What:     fmt.Sprintf("no reachable node has a complete copy of %s: %s", Count(len(none), "partition"), firstFew(none)),
-			Do:       "bring back the nodes that are down; until then that data cannot be read",
+			Do:       do,
 		})
 	}
 	if len(few) > 0 {

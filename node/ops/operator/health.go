@@ -87,6 +87,9 @@ func (s *Service) count(h *apitypes.Health, p replica.PartitionStatus) {
 	if p.CaughtUp {
 		h.Partitions.CaughtUp++
 	}
+	if p.Lost {
+		h.Partitions.Lost++
+	}
 	if slices.ContainsFunc(p.Owners, s.isDown) {
 		h.Partitions.UnderReplicated++
 	}
@@ -107,12 +110,13 @@ type absence struct {
 	node      p2p.NodeID
 	owner     bool // it owns partitions that this node owns too
 	awaited   bool // writes wait for its confirmation
-	successor bool // this node is leaving, and the absent one is to take over its data
+	successor bool // this node is leaving, and the absent one must first have its data
 }
 
 // down returns the nodes that are down and whose absence affects this node.
 func (s *Service) down(status []replica.PartitionStatus, waits map[p2p.NodeID]int) []absence {
-	missed, leaves := map[p2p.NodeID]*absence{}, s.ringState() == ring.Leaving.String()
+	missed, state := map[p2p.NodeID]*absence{}, s.ringState()
+	leaves := state == ring.Leaving.String() || state == ring.Gone.String()
 	note := func(id p2p.NodeID) *absence {
 		if missed[id] == nil {
 			missed[id] = &absence{node: id}
@@ -120,16 +124,14 @@ func (s *Service) down(status []replica.PartitionStatus, waits map[p2p.NodeID]in
 		return missed[id]
 	}
 	for _, p := range status {
-		if !slices.Contains(p.Owners, s.self()) {
-			continue
-		}
+		owns := slices.Contains(p.Owners, s.self())
 		for _, o := range p.Owners {
-			if s.isDown(o) {
+			if owns && s.isDown(o) {
 				note(o).owner = true
 			}
 		}
-		for _, o := range p.Coming {
-			if leaves && s.isDown(o) {
+		for _, o := range slices.Concat(p.Owners, p.Coming) {
+			if leaves && (owns || p.Hint || p.Moved) && s.isDown(o) {
 				note(o).successor = true
 			}
 		}
@@ -200,7 +202,10 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 			Do:   "remove it with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, and start it with --edge and an empty --data; or start it without --edge",
 		})
 	}
-	if behind := h.Partitions.Owned - h.Partitions.CaughtUp; behind > 0 && !h.Engine.ReadOnly {
+	if h.Partitions.Lost > 0 {
+		worse(apitypes.HealthFailing, apitypes.HealthProblem{What: health.OwnsLost, Do: health.LostAdvice})
+	}
+	if behind := h.Partitions.Owned - h.Partitions.CaughtUp - h.Partitions.Lost; behind > 0 && !h.Engine.ReadOnly {
 		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
 			What: fmt.Sprintf("%d of %d partitions are catching up", behind, h.Partitions.Owned),
 			Do:   "wait",

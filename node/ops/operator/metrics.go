@@ -23,7 +23,8 @@ var (
 		"Members of the ring, without those that have left or were forgotten, by whether they are alive.", []string{"alive"}, nil)
 	partitionsDesc = prometheus.NewDesc("grapevine_partitions",
 		"Partitions of this node, by state: owned, and of those caught_up, under_replicated (an owner is down) and held_back (log cleanup is waiting for a "+
-			"member); coming (about to be owned); hinted (held for unreachable owners); moved (kept until the new owners confirm).", []string{"state"}, nil)
+			"member); coming (about to be owned); hinted (held for unreachable owners); moved (kept until the new owners confirm); "+
+			"lost (owned, and no reachable node has a complete copy).", []string{"state"}, nil)
 	transfersDesc = prometheus.NewDesc("grapevine_transfers_running",
 		"Partitions being transferred to this node.", nil, nil)
 )
@@ -62,7 +63,7 @@ func (m nodeMetrics) Collect(out chan<- prometheus.Metric) {
 	for state, n := range map[string]int{
 		"owned": h.Partitions.Owned, "caught_up": h.Partitions.CaughtUp,
 		"under_replicated": h.Partitions.UnderReplicated, "held_back": held,
-		"coming": h.Partitions.Coming, "hinted": h.Kept.Hints, "moved": h.Kept.Moved,
+		"coming": h.Partitions.Coming, "hinted": h.Kept.Hints, "moved": h.Kept.Moved, "lost": h.Partitions.Lost,
 	} {
 		gauge(partitionsDesc, float64(n), state)
 	}

@@ -46,12 +46,15 @@ func (s *Service) Leave(context.Context) (apitypes.Departure, error) {
 }
 
 // Forget implements httpapi.Cluster.
-func (s *Service) Forget(ctx context.Context, name string) (apitypes.Departure, error) {
+func (s *Service) Forget(ctx context.Context, name string, acceptLoss bool) (apitypes.Departure, error) {
 	view := s.cfg.Store.RingView()
 	if view == nil {
 		return apitypes.Departure{}, store.ErrUnavailable
 	}
 	m, err := resolve(view, s.Members(ctx), "node", name)
+	if err == nil && !acceptLoss && s.isDown(m.Node) { // one that is alive is refused anyway
+		err = s.refuseLoss(ctx, m.Node)
+	}
 	if err != nil {
 		return apitypes.Departure{}, err
 	}

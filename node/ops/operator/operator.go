@@ -48,6 +48,11 @@ type Config struct {
 	Users interface {
 		Resolve(ctx context.Context, ref string) (string, error)
 	}
+	// Policy closes the community before lost partitions start empty.
+	Policy interface {
+		ClosedSettings(ctx context.Context) ([]store.Mutation, error)
+		CloseSignUp(ctx context.Context) error
+	}
 	// Reachable reports whether there is a connection to a peer.
 	Reachable func(p2p.NodeID) bool
 	// Draining and Stopping report whether the node is about to stop, and whether it has stopped
@@ -125,6 +130,8 @@ type replicas interface {
 	Stay(ctx context.Context) error
 	Forget(id p2p.NodeID) error
 	Repair()
+	CompleteCopies(ctx context.Context) (holders [][]p2p.NodeID, silent []p2p.NodeID)
+	StartEmpty(ctx context.Context, lost []store.Partition, first []store.Mutation) error
 }
 
 // Service serves operators' requests about one node and, through it, about the others.

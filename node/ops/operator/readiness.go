@@ -223,7 +223,7 @@ func (s *Service) reachesOwner() bool {
 func (s *Service) coveredByPeers() bool {
 	status := s.cfg.Store.Status()
 	lacking := slices.DeleteFunc(slices.Clone(status), func(p replica.PartitionStatus) bool {
-		return p.CaughtUp || !slices.Contains(p.Owners, s.self())
+		return p.CaughtUp || p.Lost || !slices.Contains(p.Owners, s.self())
 	})
 	answers := s.peerProgress.of(s.otherOwners(lacking))
 	return len(status) > 0 && !slices.ContainsFunc(lacking, func(p replica.PartitionStatus) bool {

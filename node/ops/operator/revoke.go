@@ -16,7 +16,7 @@ import (
 )
 
 // Revoke implements httpapi.Cluster.
-func (s *Service) Revoke(ctx context.Context, name string) (apitypes.Departure, error) {
+func (s *Service) Revoke(ctx context.Context, name string, acceptLoss bool) (apitypes.Departure, error) {
 	view := s.cfg.Store.RingView()
 	if view == nil {
 		return apitypes.Departure{}, store.ErrUnavailable
@@ -28,7 +28,10 @@ func (s *Service) Revoke(ctx context.Context, name string) (apitypes.Departure, 
 		err = social.Errorf(social.Conflict, "a node cannot revoke itself; ask another node of the cluster")
 	case !slices.ContainsFunc(view.Members(), func(other ring.Member) bool { return other.Node != id && other.State != ring.Gone }):
 		err = social.Errorf(social.Conflict, "node %s is the only one that stores data; start another with --join first", id.Short())
-	default:
+	case !acceptLoss:
+		err = s.refuseLoss(ctx, id)
+	}
+	if err == nil {
 		err = s.cfg.Revoke(ctx, id)
 	}
 	if err != nil {

@@ -1,0 +1,27 @@
+package policy
+
+import (
+	"context"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// ClosedSettings returns the rows with which the community's slot starts again after it was lost. Without them,
+// anybody could read and sign up, and the first admin's link would be valid again.
+func (s *Service) ClosedSettings(ctx context.Context) ([]store.Mutation, error) {
+	ms, err := s.PatchMutations(ctx, social.SettingsPatch{SignUp: new(social.SignUpClosed), MembersOnly: new(true)})
+	return append(ms, store.Mutation{Key: schema.FirstAdmin(s.Cluster()), Op: store.Put}), err
+}
+
+// CloseSignUp prepares for other slots to start empty. They held usernames of accounts that still exist,
+// which anybody could then take.
+func (s *Service) CloseSignUp(ctx context.Context) error {
+	ms, err := s.PatchMutations(ctx, social.SettingsPatch{SignUp: new(social.SignUpClosed)})
+	if err != nil {
+		return err
+	}
+	_, err = s.Rows.Write(ctx, store.Write{Mutations: ms})
+	return err
+}
