@@ -75,6 +75,7 @@ func (w *world) check(Action) {
 		return
 	}
 	w.ledger.secure(disks)
+	w.shrunkTo = 0
 	w.faults.atCheck = w.faults.weight.Load()
 	w.crowd.Journal.Add(people.Entry{Action: people.Settled, Copies: disks})
 }

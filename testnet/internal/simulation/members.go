@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"slices"
 
 	"grapevine/store/ring"
@@ -38,6 +39,9 @@ func (w *world) removeDeparted() {
 		case p := <-w.departures:
 			if n, _ := p.running(); n != nil && hasLeft(n.Store().Left()) { // after a restart, it joins again
 				w.trace.event("  %s has left", p.id)
+				if owners := len(n.Store().Ring().Owners(0)); owners < cmp.Or(w.shrunkTo, copies) {
+					w.shrunkTo = owners
+				}
 				w.stop(p)
 				w.peersMu.Lock()
 				p.gone = true

@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"grapevine/testnet/internal/simulation"
 	"grapevine/testnet/testenv"
@@ -32,6 +34,46 @@ func TestInvariantsHoldUnderAnySchedule(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				if r := simulation.Run(simulation.NewSchedule(seed), nil, false); r.Failure != nil {
 					t.Errorf("%s: %s\nsee it: go run ./testnet simulate -seed %d -trace", r.Failure.Invariant, r.Failure.Detail, seed)
+				}
+			})
+		})
+	}
+}
+
+// ringChanges returns schedules that change the ring while nodes are down.
+func ringChanges() map[string]simulation.Schedule {
+	type act = simulation.Action
+	wait := act{Kind: "quiet", N: 30}
+	var writes []act
+	for row := 1; row <= 9; row++ {
+		writes = append(writes, act{Kind: "put", Node: 1, Session: 1, Row: row, N: 2})
+		writes = append(writes, act{Kind: "upload", Node: 1, Session: 2, Row: row, N: 2})
+	}
+	schedule := func(nodes int, parts ...[]act) simulation.Schedule {
+		return simulation.Schedule{Seed: 1, Nodes: nodes, MaxDelay: 5 * time.Millisecond, Acts: slices.Concat(parts...)}
+	}
+	var forgetThree []act
+	for node := 2; node <= 4; node++ {
+		forgetThree = slices.Insert(forgetThree, 0, act{Kind: "crash", Node: node})
+		forgetThree = append(forgetThree, act{After: 5 * time.Second, Kind: "forget", Node: 1, Peer: node})
+	}
+	return map[string]simulation.Schedule{
+		"a node leaves while another is down, and the third loses its disk": schedule(3,
+			[]act{{Kind: "crash", Node: 3}, wait}, writes,
+			[]act{wait, {Kind: "leave", Node: 2}, wait, {Kind: "lose-disk", Node: 1}}),
+		"three of five nodes are forgotten, and return": schedule(5, writes, []act{wait}, forgetThree,
+			[]act{wait, {Kind: "crash", Node: 5}, {Kind: "restart", Node: 5}, wait}),
+		"the only owner that a departure has left loses its disk": simulation.NewSchedule(61013),
+	}
+}
+
+func TestInvariantsHoldWhenTheRingChangesDuringAFailure(t *testing.T) {
+	for name, schedule := range ringChanges() {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				if r := simulation.Run(schedule, nil, false); r.Failure != nil {
+					t.Errorf("%s: %s", r.Failure.Invariant, r.Failure.Detail)
 				}
 			})
 		})

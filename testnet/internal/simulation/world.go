@@ -71,6 +71,9 @@ type world struct {
 	watchers   sync.WaitGroup // of nodes that leave, and of streams
 
 	departures chan *peer // that have left
+	// shrunkTo is the fewest owners that a departure has left since the last check, less the disks lost since.
+	// It is 0 if every departure left enough for all copies.
+	shrunkTo int
 }
 
 // peer is a machine: a disk, a clock, and the node that runs on them, if any.
@@ -170,10 +173,17 @@ func (w *world) named(id p2p.NodeID) *peer {
 	return nil
 }
 
-// lose records the loss of a disk.
+// lose records the loss of a disk. If it may be the last one of a shrunken ring, no promise holds any more.
 func (w *world) lose() {
-	w.ledger.lose()
-	w.crowd.Journal.Add(people.Entry{Action: people.DiskLost})
+	losses := 1
+	if w.shrunkTo == 1 {
+		losses = copies
+	}
+	w.shrunkTo = max(w.shrunkTo-1, 0)
+	for range losses {
+		w.ledger.lose()
+		w.crowd.Journal.Add(people.Entry{Action: people.DiskLost})
+	}
 }
 
 // running returns the node of a peer and its life, or nil if it is down.
