@@ -3,6 +3,7 @@ package timeline
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"grapevine/services/platform/consistency"
@@ -83,7 +84,42 @@ func (s *Service) byAuthors(ctx context.Context, views *memo.Memo[*view], reader
 	if r := store.RequestOf(cached); r != store.RequestOf(ctx) && r.Gaps() > 0 {
 		store.RequestOf(ctx).NoteGap()
 	}
-	return s.mergeAuthors(ctx, u, []string{reader})
+	gaps := store.RequestOf(ctx).Gaps()
+	err = s.mergeAuthors(ctx, u, []string{reader})
+	if err == nil && store.RequestOf(ctx).Gaps() > gaps {
+		return fmt.Errorf("read the reader's own posts: %w", store.ErrUnavailable)
+	}
+	return err
+}
+
+// selection selects the posts of one page.
+type selection struct {
+	s      *Service
+	viewer social.Identity
+	filter social.PostFilter
+	// ownErr is set if this is a home timeline, and the reader's own posts cannot be reached. A page would leave them
+	// out like any others, and so must fail instead.
+	ownErr error
+}
+
+// load is Posts.Select.
+func (l *selection) load(ctx context.Context, ids []string) ([]*social.Post, error) {
+	if l.ownErr != nil {
+		return nil, l.ownErr
+	}
+	posts, err := l.s.posts.Select(ctx, l.viewer, ids, l.filter)
+	if !l.filter.Followed || !errors.Is(err, store.ErrUnavailable) || len(ids) != 1 { // it is split and tried again
+		return posts, err
+	}
+	own := schema.User(l.viewer.User)
+	if schema.Post(ids[0]).Slot != own.Slot {
+		return nil, err
+	}
+	// If an owner answers, the post needs something else, such as the original of a repost.
+	if _, l.ownErr = l.s.rows.GetMany(store.WithSession(ctx, &store.Request{}), []store.Key{own}); l.ownErr != nil {
+		return nil, l.ownErr
+	}
+	return l.s.posts.Select(ctx, l.viewer, ids, l.filter)
 }
 
 // byFollowed takes what it can from a view, and merges the rest: pages beyond the view, and the authors

@@ -6,6 +6,7 @@
 package timeline
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -220,14 +221,15 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 		return social.Page[*social.Post]{}, err
 	}
 	narrowing := s.newNarrowing(ctx, viewer, f)
-	return paging.Timeline[*social.Post]{
+	selected := &selection{s: s, viewer: viewer, filter: f}
+	page, err := paging.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			u := union{after: after, older: older, limit: limit, narrowing: narrowing}
 			err := fill(ctx, &u)
 			return u.ids, err
 		},
 		Load: func(ctx context.Context, ids []string) ([]*social.Post, error) {
-			posts, err := s.posts.Select(ctx, viewer, ids, f)
+			posts, err := selected.load(ctx, ids)
 			if err != nil || !f.Concise {
 				return posts, err
 			}
@@ -245,4 +247,5 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 		Since:   f.Since, Until: f.Until,
 		Polled: paging.Polled{Watermarks: s.watermarks, Depth: depth, Reader: viewer.User, PartitionOf: s.partitionOf},
 	}.Page(ctx, pageReq)
+	return page, cmp.Or(selected.ownErr, err)
 }
