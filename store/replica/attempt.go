@@ -53,6 +53,9 @@ func (j job[T]) run(ctx context.Context) (T, error) {
 		j.order = s.orderFor(j.op, j.partition)
 	}
 	deadline := time.Now().Add(retryTime)
+	if j.op != OpWrite && store.RequestOf(ctx).Gaps() > 0 && s.StableFor() > retryTime {
+		deadline = time.Now() // nor for each lost partition, whose owners are alive
+	}
 	out, err := j.round(ctx)
 	for pause := 5 * time.Millisecond; ; pause *= 2 {
 		over := ctx.Err() != nil || s.ctx.Err() != nil || time.Now().Add(pause).After(deadline)

@@ -67,23 +67,35 @@ func (s *Store) CompleteCopies(ctx context.Context) (holders [][]p2p.NodeID, sil
 // StartEmpty declares this node's copies of lost partitions complete, whether or not it owns them. The owners then
 // catch up with those copies, and serve. The caller must have checked that no member has a complete copy.
 //
-// first are puts in one of the partitions, or none. No reader sees that partition without them.
+// first are puts in those partitions. No reader sees a partition without them.
 func (s *Store) StartEmpty(ctx context.Context, lost []store.Partition, first []store.Mutation) error {
-	if len(first) > 0 {
-		w := store.Write{Mutations: first}
-		p, size, err := s.admit(&w)
-		if err != nil {
-			return err
-		}
-		_, err = s.asHint(ctx, p, w, size, wire.Demand{}, store.Default, time.Time{})
-		if errors.Is(err, wire.ErrNotServing) { // this node has just started
-			return store.ErrUnavailable
-		}
-		if err != nil {
-			return err
+	byPartition := map[store.Partition][]store.Mutation{}
+	for _, m := range first {
+		byPartition[s.partitionOf(m.Key.Slot)] = append(byPartition[s.partitionOf(m.Key.Slot)], m)
+	}
+	for _, p := range lost {
+		for ms := range slices.Chunk(byPartition[p], firstRowsPerWrite) {
+			if err := s.putHere(ctx, store.Write{Mutations: ms}); err != nil {
+				return err
+			}
 		}
 	}
 	return s.do(ctx, &startWork{partitions: lost, done: make(chan error, 1)})
+}
+
+// firstRowsPerWrite keeps a write of small rows below store.MaxWrite.
+const firstRowsPerWrite = 128
+
+// putHere writes to this node's copy, as a hint. It waits for no other, since the owners will catch up with this one.
+func (s *Store) putHere(ctx context.Context, w store.Write) error {
+	p, size, err := s.admit(&w)
+	if err == nil {
+		_, err = s.asHint(ctx, p, w, size, wire.Demand{}, 1, time.Time{})
+	}
+	if errors.Is(err, wire.ErrNotServing) { // this node has just started
+		return store.ErrUnavailable
+	}
+	return err
 }
 
 // startWork marks copies as complete.

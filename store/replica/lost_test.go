@@ -15,6 +15,9 @@ import (
 // The first node founds the cluster, and so has once had a complete copy of everything. These tests lose a partition
 // that it does not own.
 
+// dropMoved lets previous owners drop their copies. Unlike quiet, it also waits for the empty ones.
+func (*cluster) dropMoved() { time.Sleep(time.Minute) }
+
 // forgetAll crashes nodes, and makes the first one forget them.
 func (c *cluster) forgetAll(nodes []p2p.NodeID) {
 	c.t.Helper()
@@ -41,14 +44,28 @@ func (c *cluster) staysLost(k store.Key) {
 	}
 }
 
+// scansAllButLost checks that the owners of lost partitions still answer for their other ones.
+func (c *cluster) scansAllButLost() {
+	c.t.Helper()
+	holders, _ := c.on(id(0)).CompleteCopies(c.t.Context())
+	want := len(slices.DeleteFunc(holders, func(nodes []p2p.NodeID) bool { return len(nodes) == 0 }))
+	for _, n := range c.running() {
+		_, coverage, err := n.store.ScanIndex(c.t.Context(), store.IndexRange{Family: indexed, Limit: 1})
+		if err != nil || coverage.Answered != want {
+			c.t.Fatalf("%s scans %+v, %v; want %d partitions", n.id, coverage, err, want)
+		}
+	}
+}
+
 func TestALostPartitionIsUnavailableUntilOneOfItsDisksReturns(t *testing.T) {
 	for returns := range 3 {
 		simulate(t, 5, lan, func(c *cluster) {
 			k, owners, _ := c.away()
 			c.write(c.t.Context(), id(0), put(k, "v"))
-			c.quiet()
+			c.dropMoved()
 			c.forgetAll(owners)
 			c.staysLost(k)
+			c.scansAllButLost()
 			c.start(owners[returns])
 			c.settle()
 			c.serves(map[store.Key]string{k: "v"})
@@ -61,7 +78,7 @@ func TestAPartitionWhoseDisksWereWipedStartsEmptyOnlyOnRequest(t *testing.T) {
 		simulate(t, 5, lan, func(c *cluster) {
 			k, owners, _ := c.away()
 			c.write(c.t.Context(), id(0), put(k, "v"))
-			c.quiet()
+			c.dropMoved()
 			for _, o := range owners {
 				c.crash(o)
 				c.nodes[o].db = memdb.New()
@@ -70,6 +87,7 @@ func TestAPartitionWhoseDisksWereWipedStartsEmptyOnlyOnRequest(t *testing.T) {
 				c.start(o)
 			}
 			c.staysLost(k)
+			c.scansAllButLost()
 
 			holders, _ := c.on(id(asked)).CompleteCopies(c.t.Context())
 			var lost []store.Partition
@@ -96,6 +114,21 @@ func TestAPartitionWhoseDisksWereWipedStartsEmptyOnlyOnRequest(t *testing.T) {
 			c.quiet()
 		})
 	}
+}
+
+func TestARequestWaitsForOnlyOneOfItsLostPartitions(t *testing.T) {
+	simulate(t, 5, lan, func(c *cluster) {
+		k, owners, _ := c.away()
+		c.dropMoved()
+		c.forgetAll(owners)
+		c.staysLost(k)
+		ctx := store.WithRequest(c.t.Context(), &store.Request{})
+		_, _ = c.on(id(0)).GetMany(ctx, []store.Key{k})
+		began := time.Now()
+		if _, err := c.on(id(0)).GetMany(ctx, []store.Key{k}); err == nil || time.Since(began) > 100*time.Millisecond {
+			c.t.Errorf("the second read gets %v after %v", err, time.Since(began))
+		}
+	})
 }
 
 func TestNewOwnersFindTheCopiesOfAllPreviousOnes(t *testing.T) {

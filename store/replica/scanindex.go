@@ -39,15 +39,15 @@ func (s *Store) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entr
 	}
 	var out []store.Entry
 	var failed error
-	failedAt := map[p2p.NodeID]bool{}
+	owners := scanOwners{failed: map[p2p.NodeID]bool{}}
 	for coverage.Answered < coverage.Asked {
-		shares := s.cover(ctx, place, missing, failedAt)
-		if len(shares) == 0 {
+		shares := s.cover(ctx, place, missing, owners.mayAnswer)
+		if len(shares) == 0 && !owners.askRefusers(ctx, s, missing) {
 			break
 		}
 		for _, sh := range s.scanShares(ctx, place, shares, r) {
 			if sh.err != nil {
-				failedAt[sh.node] = true
+				owners.noteFailure(sh)
 				failed = worse(failed, sh.err)
 				continue
 			}
@@ -80,6 +80,53 @@ func (s *Store) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entr
 	return out[:min(len(out), r.Limit)], coverage, nil
 }
 
+// scanOwners is what one scan over all partitions has learnt about the owners.
+type scanOwners struct {
+	failed map[p2p.NodeID]bool
+	// A node refuses a whole share if it does not serve one of its partitions, such as a lost one.
+	refusers []p2p.NodeID
+	served   map[p2p.NodeID][]store.Partition // by the refusers, once they were asked
+}
+
+func (o *scanOwners) mayAnswer(node p2p.NodeID, p store.Partition) bool {
+	served, asked := o.served[node]
+	return !o.failed[node] && (!asked || slices.Contains(served, p))
+}
+
+func (o *scanOwners) noteFailure(sh *share) {
+	if o.failed[sh.node] = true; errors.Is(sh.err, wire.ErrNotServing) {
+		o.refusers = append(o.refusers, sh.node)
+	}
+}
+
+// askRefusers is the last resort: it asks the peers that have refused which of the missing partitions they do serve.
+// It does so once, and reports whether any has answered.
+func (o *scanOwners) askRefusers(ctx context.Context, s *Store, missing []bool) bool {
+	if o.served != nil {
+		return false
+	}
+	o.served = map[p2p.NodeID][]store.Partition{}
+	var ps []store.Partition
+	for p, isMissing := range missing {
+		if isMissing {
+			ps = append(ps, store.Partition(p))
+		}
+	}
+	for _, node := range o.refusers {
+		if node == s.cfg.Self {
+			continue
+		}
+		for some := range slices.Chunk(ps, wire.MaxVectors) {
+			answer, err := s.exchangeVectors(ctx, node, some)
+			if err != nil {
+				break
+			}
+			o.served[node], o.failed[node] = append(o.served[node], answer.reply.Ready...), false
+		}
+	}
+	return len(o.served) > 0
+}
+
 // worse returns the error that is more informative for the client.
 func worse(a, b error) error {
 	if errors.Is(a, store.ErrBehind) {
@@ -91,9 +138,11 @@ func worse(a, b error) error {
 	return b
 }
 
-// cover assigns the missing partitions to owners that have not failed: to this node if it
+// cover assigns the missing partitions to owners that fit: to this node if it
 // serves them, and the others to the healthiest peers.
-func (s *Store) cover(ctx context.Context, place *placement, missing []bool, failed map[p2p.NodeID]bool) []*share {
+func (s *Store) cover(
+	ctx context.Context, place *placement, missing []bool, fits func(p2p.NodeID, store.Partition) bool,
+) []*share {
 	var shares []*share
 	at, order := map[p2p.NodeID]*share{}, s.ordered(OpIndex, place.owners)
 	for i := range s.partitions {
@@ -102,8 +151,8 @@ func (s *Store) cover(ctx context.Context, place *placement, missing []bool, fai
 			continue
 		}
 		node := s.cfg.Self
-		if failed[node] || !s.serves(p) {
-			node = place.firstOwner(p, order, func(owner p2p.NodeID) bool { return !failed[owner] && !s.isLost(owner) })
+		if !fits(node, p) || !s.serves(p) {
+			node = place.firstOwner(p, order, func(owner p2p.NodeID) bool { return fits(owner, p) && !s.isLost(owner) })
 		}
 		if node == "" {
 			continue
@@ -150,7 +199,7 @@ func (s *Store) scanShare(ctx context.Context, place *placement, sh *share, r st
 // scanIndexOnOthers scans the partitions of a share on nodes other than the share's own. It fails
 // unless it covers all of them.
 func (s *Store) scanIndexOnOthers(ctx context.Context, place *placement, sh *share, r store.IndexRange) ([]store.Entry, error) {
-	others := s.cover(ctx, place, sh.wanted, map[p2p.NodeID]bool{sh.node: true})
+	others := s.cover(ctx, place, sh.wanted, func(node p2p.NodeID, _ store.Partition) bool { return node != sh.node })
 	covered := make([]bool, len(sh.wanted))
 	group, ctx := errgroup.WithContext(ctx)
 	for _, other := range others {

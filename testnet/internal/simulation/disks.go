@@ -9,7 +9,6 @@ import (
 	"grapevine/node"
 	"grapevine/store"
 	"grapevine/store/blocks"
-	"grapevine/store/replica"
 )
 
 // coordinated records every write that a node coordinated and synced.
@@ -113,6 +112,7 @@ func (w *world) reweigh(a Action) {
 // was lost there must be none, so they then stay unavailable and fail the check.
 func (w *world) startLostEmpty() {
 	var nodes []*node.Node
+	var owner *node.Node // of a lost partition
 	for _, p := range w.peers {
 		if n, _ := p.running(); n != nil && n.Store().Ring() != nil {
 			nodes = append(nodes, n)
@@ -120,10 +120,14 @@ func (w *world) startLostEmpty() {
 			return
 		}
 	}
-	at := slices.IndexFunc(nodes, func(n *node.Node) bool {
-		return slices.ContainsFunc(n.Store().Status(), func(p replica.PartitionStatus) bool { return p.Lost })
-	})
-	if at < 0 || w.ledger.now() == 0 {
+	for _, n := range nodes {
+		for _, p := range n.Store().Status() {
+			if p.Lost {
+				owner = n
+			}
+		}
+	}
+	if owner == nil || w.ledger.now() == 0 {
 		return
 	}
 	var lost []store.Partition
@@ -135,7 +139,7 @@ func (w *world) startLostEmpty() {
 		lost = slices.DeleteFunc(lost, func(p store.Partition) bool { return len(holders[p]) > 0 })
 	}
 	if len(lost) > 0 {
-		err := nodes[at].Store().StartEmpty(context.Background(), lost, nil)
-		w.trace.event("  %s starts partitions %v empty: %v", nodes[at].ID(), lost, err)
+		err := owner.Store().StartEmpty(context.Background(), lost, nil)
+		w.trace.event("  %s starts partitions %v empty: %v", owner.ID(), lost, err)
 	}
 }
