@@ -352,7 +352,11 @@ func (v *forgetVerb) remove(c *console, safely, withLoss removal) (client.Depart
 	case !v.AcceptLoss:
 		return d, &hinted{err, "nothing was changed; start the nodes that are down or, if their disks are gone, add --accept-loss"}
 	}
-	if err := v.ask(c, "Warning: "+refusal.Detail+". They stay unavailable until a disk with a copy returns."); err != nil {
+	warning := "Warning: " + refusal.Detail + ". They stay unavailable until a disk with a copy returns."
+	if v.Revoke {
+		warning += " That of a revoked node cannot."
+	}
+	if err := v.ask(c, warning); err != nil {
 		return d, err
 	}
 	return withLoss(c.ctx, v.Member)

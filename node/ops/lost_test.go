@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/p2p"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -69,7 +68,7 @@ func TestALostAccountIsUnavailableAndReturnsWithItsLikes(t *testing.T) {
 			if n.Up {
 				s.Expect(http.StatusServiceUnavailable, i, people[0], "GET", "/v1/users/me", nil, nil)
 				s.Expect(http.StatusServiceUnavailable, i, nil, "GET", posts[0], nil, nil)
-				s.Expect(http.StatusOK, i, nil, "GET", "/readyz", nil, nil)
+				s.Expect(http.StatusOK, i, nil, "GET", "/readyz?for=restart", nil, nil)
 			}
 		}
 
@@ -127,26 +126,36 @@ func TestACommunityStaysClosedWhenItsSettingsAreLost(t *testing.T) {
 	})
 }
 
-func TestSignUpClosesWhenUsernamesAreLost(t *testing.T) {
+func TestAMemberKeepsAUsernameThatWasLost(t *testing.T) {
 	t.Parallel()
 	sixOwners.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		r := s.Nodes[0].Store().Ring()
-		ownersOf := func(slot store.Slot) []p2p.NodeID { return slices.Sorted(slices.Values(r.Owners(r.PartitionOf(slot)))) }
-		name := "ada"
-		for slices.Equal(ownersOf(schema.Name(name).Slot), ownersOf(schema.User(social.Operators).Slot)) {
-			name += "a"
+		sameOwners := func(a, b store.Slot) bool {
+			return slices.Equal(slices.Sorted(slices.Values(r.Owners(r.PartitionOf(a)))),
+				slices.Sorted(slices.Values(r.Owners(r.PartitionOf(b)))))
 		}
-		s.SignUp(0, name)
+		var name string
+		var ada *simcluster.Account
+		for i := 0; ada == nil; i++ { // the name's partition is lost, but not the account's or the settings'
+			name = fmt.Sprint("ada", i)
+			who, slot := s.SignUp(0, name), schema.Name(name).Slot
+			if !sameOwners(slot, schema.User(who.ID).Slot) && !sameOwners(slot, schema.User(social.Operators).Slot) {
+				ada = who
+			}
+		}
 		loseOwnersOf(s, schema.Name(name).Slot)
 		if status := signUpStatus(s, 0, name); status != http.StatusServiceUnavailable {
-			t.Errorf("while the name is lost, a sign-up gets %d", status)
+			s.T.Errorf("while the name is lost, a sign-up gets %d", status)
 		}
 		if loss, err := s.Operator().StartEmpty(s.T.Context()); err != nil || loss.Settings {
 			s.T.Fatalf("got %+v, %v", loss, err)
 		}
 		s.Converge()
-		if status := signUpStatus(s, 0, name); status != http.StatusForbidden {
-			t.Errorf("afterwards, a sign-up gets %d", status)
+		if who, status := s.LogIn(0, name, "a long password"); status >= 300 || who.ID != ada.ID {
+			s.T.Errorf("a login gets %d, as %+v", status, who)
+		}
+		if status := signUpStatus(s, 0, "eve"); status != http.StatusForbidden {
+			s.T.Errorf("a sign-up gets %d", status)
 		}
 	})
 }

@@ -124,7 +124,10 @@ func (s Reports) underReplicated() (found []apitypes.Finding) {
 	}
 	if len(none) > 0 {
 		do := "bring back the nodes that are down; until then that data cannot be read"
-		if s.hasLost() {
+		switch {
+		case s.active() == 0:
+			do = "no node has a weight above 0; restart the nodes that should store data with a --weight"
+		case s.hasLost():
 			do = LostAdvice
 		}
 		found = append(found, apitypes.Finding{

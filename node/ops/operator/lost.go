@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"grapevine/node/apitypes"
 	"grapevine/node/ops/health"
@@ -66,12 +67,10 @@ func (s *Service) StartEmpty(ctx context.Context) (apitypes.Loss, error) {
 	if err != nil || len(lost) == 0 {
 		return loss, err
 	}
-	var first []store.Mutation
-	if loss.Settings {
-		first, err = s.cfg.Policy.ClosedSettings(ctx)
-	} else {
-		err = s.cfg.Policy.CloseSignUp(ctx)
-	}
+	// Reading all members can take longer than a request may.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), startEmptyTimeout)
+	defer cancel()
+	first, err := s.prepareStart(ctx, r, lost)
 	if err == nil {
 		err = s.cfg.Store.StartEmpty(ctx, lost, first)
 	}
@@ -84,6 +83,22 @@ func (s *Service) StartEmpty(ctx context.Context) (apitypes.Loss, error) {
 	loss.ToDo = health.AfterLoss(loss.Settings)
 	s.cfg.Log.Warn("lost partitions start empty at the operator's request", "partitions", loss.Partitions)
 	return loss, nil
+}
+
+const startEmptyTimeout = 10 * time.Minute
+
+// prepareStart closes the community, and returns the rows that lost partitions must have from the start.
+func (s *Service) prepareStart(ctx context.Context, r *ring.Ring, lost []store.Partition) ([]store.Mutation, error) {
+	isLost := func(slot store.Slot) bool { return slices.Contains(lost, r.PartitionOf(slot)) }
+	claims, err := s.cfg.Users.LostClaims(ctx, len(lost), isLost)
+	if err != nil {
+		return nil, err
+	}
+	if !holdsSettings(r, lost) {
+		return claims, s.cfg.Policy.CloseSignUp(ctx)
+	}
+	settings, err := s.cfg.Policy.ClosedSettings(ctx)
+	return append(claims, settings...), err
 }
 
 // lostPartitions returns the partitions of which no member has a complete copy. It fails unless all members answer.

@@ -44,9 +44,10 @@ type Config struct {
 	Posts interface {
 		Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error)
 	}
-	// Users finds the accounts of other servers by their addresses.
+	// Users finds the accounts of other servers by their addresses, and the names of members after a loss.
 	Users interface {
 		Resolve(ctx context.Context, ref string) (string, error)
+		LostClaims(ctx context.Context, lost int, isLost func(store.Slot) bool) ([]store.Mutation, error)
 	}
 	// Policy closes the community before lost partitions start empty.
 	Policy interface {

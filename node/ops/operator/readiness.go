@@ -247,7 +247,9 @@ func (s *Service) otherOwners(status []replica.PartitionStatus) []p2p.NodeID {
 // restartBlockers returns the reasons why no owner of this node's partitions may be restarted now.
 func (s *Service) restartBlockers(status []replica.PartitionStatus) []string {
 	self := s.self()
-	status = slices.DeleteFunc(slices.Clone(status), func(p replica.PartitionStatus) bool { return !slices.Contains(p.Owners, self) })
+	status = slices.DeleteFunc(slices.Clone(status), func(p replica.PartitionStatus) bool {
+		return p.Lost || !slices.Contains(p.Owners, self) // a restart cannot make a lost partition worse
+	})
 	answers := s.peerProgress.of(s.otherOwners(status))
 	lone := 0
 	faults := map[string]bool{}

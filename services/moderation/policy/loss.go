@@ -15,8 +15,8 @@ func (s *Service) ClosedSettings(ctx context.Context) ([]store.Mutation, error) 
 	return append(ms, store.Mutation{Key: schema.FirstAdmin(s.Cluster()), Op: store.Put}), err
 }
 
-// CloseSignUp prepares for other slots to start empty. They held usernames of accounts that still exist,
-// which anybody could then take.
+// CloseSignUp prepares for other slots to start empty. The usernames of their accounts, which other
+// people and servers know, may then be free.
 func (s *Service) CloseSignUp(ctx context.Context) error {
 	ms, err := s.PatchMutations(ctx, social.SettingsPatch{SignUp: new(social.SignUpClosed)})
 	if err != nil {
