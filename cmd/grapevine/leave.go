@@ -350,7 +350,8 @@ func (v *forgetVerb) remove(c *console, safely, withLoss removal) (client.Depart
 	case !ok || refusal.Field != apitypes.AcceptLoss:
 		return d, err
 	case !v.AcceptLoss:
-		return d, &hinted{err, "nothing was changed; start the nodes that are down or, if their disks are gone, add --accept-loss"}
+		const do = "nothing was changed; start the nodes that are down or, if their disks are gone, add --accept-loss"
+		return d, &hinted{err, do}
 	}
 	warning := "Warning: " + refusal.Detail + ". They stay unavailable until a disk with a copy returns."
 	if v.Revoke {

@@ -178,6 +178,6 @@ func (v *repairVerb) startEmpty(c *console, api *client.Client) error {
 	if len(loss.Partitions) == 0 {
 		return c.say(loss, "no partition is lost; nothing was changed")
 	}
-	done := fmt.Sprintf("starting %s empty; `grapevine status` shows when that is done", count(len(loss.Partitions), "partition"))
+	done := "starting " + count(len(loss.Partitions), "partition") + " empty; `grapevine status` shows when that is done"
 	return c.say(loss, strings.Join(append([]string{done}, loss.ToDo...), "\n"))
 }

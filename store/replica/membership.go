@@ -80,7 +80,7 @@ func (h memberHost) FinishWrites() error        { return h.do(h.ctx, barrier(mak
 
 func (h memberHost) Install(v *ring.View) error { return h.installWith(v, store.Batch{}) }
 
-// InstallFirst stores the founder's copies as complete: nothing has been written yet. All later copies descend from these.
+// InstallFirst stores the founder's copies as complete, since nothing has been written yet.
 func (h memberHost) InstallFirst(v *ring.View) error {
 	var b store.Batch
 	rec := newRecord()

@@ -23,8 +23,9 @@ var (
 		"Members of the ring, without those that have left or were forgotten, by whether they are alive.", []string{"alive"}, nil)
 	partitionsDesc = prometheus.NewDesc("grapevine_partitions",
 		"Partitions of this node, by state: owned, and of those caught_up, under_replicated (an owner is down) and held_back (log cleanup is waiting for a "+
-			"member); coming (about to be owned); hinted (held for unreachable owners); moved (kept until the new owners confirm); "+
-			"lost (owned, and no reachable node has a complete copy).", []string{"state"}, nil)
+			"member); coming (about to be owned); hinted (held for unreachable owners); "+
+			"moved (kept until the new owners confirm); lost (owned, and no reachable node has a complete copy).",
+		[]string{"state"}, nil)
 	transfersDesc = prometheus.NewDesc("grapevine_transfers_running",
 		"Partitions being transferred to this node.", nil, nil)
 )

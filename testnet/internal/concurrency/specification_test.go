@@ -605,6 +605,9 @@ func isFilterEntry(k store.Key) bool { return !isFilterRule(k) }
 
 // exempt has the routes that need no case, by reason.
 var exempt = map[string]each{
+	"a repeat finds no lost partition, or writes the same rows": {
+		`POST /v1/cluster/start-empty`,
+	},
 	"it changes only the node that gets it":                           {`DELETE /v1/cluster/leave`, `POST /v1/cluster/confirm`, `POST /v1/cluster/certificate/renew`},
 	"it manages nodes, not data":                                      {`POST /v1/cluster/forget/{node}`, `POST /v1/cluster/revoke/{node}`, `POST /v1/cluster/secret/rotate`, `POST /v1/cluster/upgrade/finalize`, `PATCH /v1/cluster/settings`, `POST /v1/cluster/join-tokens`, `POST /v1/cluster/leave`, `POST /v1/cluster/repair`},
 	"it loads rows that the operator provides, and applies no limits": {`POST /v1/cluster/restore`, `POST /v1/bulk`, `POST /v1/cluster/takeover`},
