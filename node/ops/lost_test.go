@@ -150,7 +150,16 @@ func TestAMemberKeepsAUsernameThatWasLost(t *testing.T) {
 		if loss, err := s.Operator().StartEmpty(s.T.Context()); err != nil || loss.Settings {
 			s.T.Fatalf("got %+v, %v", loss, err)
 		}
-		s.Converge()
+		s.Eventually("the owners serve the partitions", func() error {
+			for i, n := range s.Nodes {
+				for _, p := range n.Store().Status() {
+					if n.Up && p.Lost {
+						return fmt.Errorf("partition %d is lost on node %d", p.ID, i)
+					}
+				}
+			}
+			return nil
+		})
 		if who, status := s.LogIn(0, name, "a long password"); status >= 300 || who.ID != ada.ID {
 			s.T.Errorf("a login gets %d, as %+v", status, who)
 		}

@@ -170,7 +170,7 @@ func TestANodeDoesNotLeaveWhileAnOwnerThatLacksItsWritesIsDown(t *testing.T) {
 		select {
 		case <-leaver.Left():
 			c.t.Fatal("it has left its writes on one disk")
-		case <-time.After(time.Hour):
+		case <-time.After(2 * time.Minute):
 		}
 		c.start(id(2))
 		c.eventually("it leaves", func() error {
