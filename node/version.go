@@ -63,6 +63,8 @@ func (n *Node) allHaveIndexes() bool {
 	return n.version.Enables(schema.StoredIndexes) && n.upgrade.AreIndexesBuilt()
 }
 
+func (n *Node) allKnowSteps() bool { return n.version.Enables(schema.RingSteps) }
+
 // sweep runs a task on the rows of earlier releases.
 func (n *Node) sweep(task sweep.Task) {
 	sweeper := &sweep.Sweeper{Task: task, View: n.store.View, Partitions: n.partitions, Leads: n.store.Leads, Logger: n.log}

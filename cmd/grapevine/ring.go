@@ -1,18 +1,22 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/node/config"
 	"grapevine/node/ops/health"
 )
 
-// ringVerbs show the ring and plan changes to it.
+// ringVerbs show the ring, and plan and make changes to it.
 type ringVerbs struct {
-	Show ringVerb `cmd:"" default:"1" help:"Show the nodes in the ring and how much each one stores."`
-	Plan planVerb `cmd:"" help:"Show what data a change would move, without changing anything."`
+	Show ringVerb    `cmd:"" default:"1" help:"Show the nodes in the ring and how much each one stores."`
+	Plan planVerb    `cmd:"" help:"Show what data a change would move, without changing anything."`
+	Set  setRingVerb `cmd:"" help:"Change the number of copies."`
 }
 
 type ringVerb struct {
@@ -23,7 +27,8 @@ type ringVerb struct {
 // Help implements kong.HelpProvider.
 func (ringVerb) Help() string {
 	return `OWNED is the number of partitions of which a node keeps a copy; PRIMARY is the number for which it is
-the first owner. EPOCH increases with each change to the node's ring entry.
+the first owner. EPOCH increases when a node rejoins or gets a new replica ID. An arrow shows a value
+that takes effect once the new owners have their data.
 
   grapevine ring
   grapevine ring show --watch
@@ -40,13 +45,64 @@ func showRing(c *console) error {
 	if c.json {
 		return c.encode(r)
 	}
-	fmt.Fprintf(c.out, "cluster %s, %d partitions, %d copies, view %s\n\n", r.Cluster, r.Partitions, r.Copies, r.Digest)
+	copies := changing(r.Copies, cmp.Or(r.NextCopies, r.Copies))
+	fmt.Fprintf(c.out, "cluster %s, %d partitions, %s copies, view %s\n\n", r.Cluster, r.Partitions, copies, r.Digest)
 	t := head("node", "state", "weight", "zone", "owned", "primary", "epoch", "id")
 	for _, m := range r.Members {
-		t.add(c.nameOf(m.ID), m.State, m.Weight, orDash(m.Zone), m.Owned, m.Primary, m.Epoch, m.ID)
+		next := cmp.Or(m.Next, &client.RingRole{Weight: m.Weight, Zone: m.Zone})
+		weight, zone := changing(m.Weight, next.Weight), changing(orDash(m.Zone), orDash(next.Zone))
+		t.add(c.nameOf(m.ID), m.State, weight, zone, m.Owned, m.Primary, m.Epoch, m.ID)
 	}
 	c.table(t)
 	return nil
+}
+
+// changing formats a value, followed by the next one if that differs.
+func changing[T comparable](now, next T) string {
+	if now == next {
+		return fmt.Sprint(now)
+	}
+	return fmt.Sprintf("%v -> %v", now, next)
+}
+
+type setRingVerb struct {
+	operator `embed:""`
+
+	// GRAPEVINE_COPIES configures the local node, so it must not apply here.
+	Copies int `env:"-" required:"" placeholder:"N" help:"Number of nodes that store each piece of data, 1 to 7."`
+}
+
+// Help implements kong.HelpProvider.
+func (setRingVerb) Help() string {
+	return `The cluster keeps serving. The number takes effect when the owners have the data, so it waits for those
+that are down. To cancel a change, set the current number.
+
+  grapevine ring set --copies 5 --data /var/lib/grapevine`
+}
+
+func (v *setRingVerb) Run(c *console) error {
+	if v.Copies < 1 || v.Copies > config.MaxCopies {
+		return usage{fmt.Errorf("--copies: %d must be 1 to %d; 3 survives the loss of two disks", v.Copies, config.MaxCopies)}
+	}
+	api, err := v.client(c)
+	if err != nil {
+		return err
+	}
+	r, err := api.ChangeRing(c.ctx, client.RingPatch{Copies: v.Copies})
+	if err != nil {
+		return c.withAdvice(err)
+	}
+	done := "the cluster keeps " + count(r.Copies, "copy")
+	if r.NextCopies != 0 {
+		done = fmt.Sprintf("changing from %d to %s; `grapevine status` shows the progress", r.Copies, count(v.Copies, "copy"))
+	}
+	owners := slices.DeleteFunc(slices.Clone(r.Members), func(m client.RingMember) bool { return m.Owned == 0 })
+	if v.Copies == 1 {
+		done += "\nwith one copy, a node that is down makes its data unavailable, and a lost disk loses it"
+	} else if len(owners) < v.Copies {
+		done += fmt.Sprintf("\nwith %s that store data, there are only that many copies", count(len(owners), "node"))
+	}
+	return c.say(r, done)
 }
 
 type planVerb struct {

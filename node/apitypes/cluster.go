@@ -33,6 +33,19 @@ type Ring struct {
 	Copies     int          `json:"copies" doc:"The replication factor: how many nodes own each partition, if there are enough."`
 	Digest     string       `json:"digest" doc:"Equal on nodes that have the same view of the ring."`
 	Members    []RingMember `json:"members" nullable:"false"`
+
+	NextCopies int `json:"next_copies,omitempty" doc:"The number of copies once the new owners have their data."`
+}
+
+// RingPatch changes the ring.
+type RingPatch struct {
+	Copies int `json:"copies" doc:"How many nodes are to own each partition, 1 to 7."`
+}
+
+// RingRole decides which partitions a node owns.
+type RingRole struct {
+	Weight int    `json:"weight"`
+	Zone   string `json:"zone,omitempty"`
 }
 
 // RingMember is a node's place in the ring.
@@ -42,9 +55,12 @@ type RingMember struct {
 	State   string `json:"state" doc:"joining, active, leaving or gone."`
 	Weight  int    `json:"weight"`
 	Zone    string `json:"zone,omitempty"`
-	Epoch   uint64 `json:"epoch" doc:"Increases with each change to this member."`
+	Epoch   uint64 `json:"epoch" doc:"Increases when the member rejoins, or gets a new replica ID."`
 	Owned   int    `json:"owned" doc:"Partitions that it owns."`
 	Primary int    `json:"primary" doc:"Partitions of which it is the first owner."`
+
+	Incoming int       `json:"incoming,omitempty" doc:"Partitions that it copies for pending changes of the ring."`
+	Next     *RingRole `json:"next,omitempty" doc:"Its weight and zone once the new owners have their data."`
 }
 
 // Partition is an arc of the ring, as the answering node sees it.

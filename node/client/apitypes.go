@@ -29,6 +29,8 @@ type (
 	Member      = apitypes.Member
 	Ring        = apitypes.Ring
 	RingMember  = apitypes.RingMember
+	RingPatch   = apitypes.RingPatch
+	RingRole    = apitypes.RingRole
 	Partition   = apitypes.Partition
 	Locate      = apitypes.Locate
 	Owner       = apitypes.Owner

@@ -80,6 +80,12 @@ func (c *Client) ForgetWithLoss(ctx context.Context, node string) (out Departure
 	return out, c.call(ctx, "POST", "/v1/cluster/forget/"+url.PathEscape(node)+"?accept_loss=true", nil, &out)
 }
 
+// ChangeRing starts to change the number of copies. Until that is done, the new number is Ring.NextCopies.
+// It needs the operator token.
+func (c *Client) ChangeRing(ctx context.Context, patch RingPatch) (out Ring, err error) {
+	return out, c.call(ctx, "PATCH", "/v1/cluster/ring", patch, &out)
+}
+
 // StartEmpty serves the lost partitions again, without their data, and closes sign-up. It needs the operator
 // token, and fails with 409 while a member does not answer.
 func (c *Client) StartEmpty(ctx context.Context) (out Loss, err error) {

@@ -34,7 +34,9 @@ type Config struct {
 	Zone   string `name:"zone" placeholder:"NAME" help:"Failure domain of this node, such as a rack or a site. Copies are spread across zones. Restart the node to change it."`
 	Weight uint32 `name:"weight" default:"100" placeholder:"N" help:"The node's share of the data: 100 is the default, and 0 stores none. With auto it follows the size of the disk, 1 for each GiB; use that on all nodes or none. Restart the node to change it."`
 	Edge   bool   `name:"edge" help:"Run as an edge node, which serves all requests but stores only caches. It can be stopped at any time. Requires --join or --join-token."`
-	Copies int    `name:"copies" default:"3" placeholder:"N" help:"Number of nodes that store each piece of data. The first node sets it for the whole cluster, and it cannot be changed."`
+	Copies int    `name:"copies" default:"3" placeholder:"N" help:"Number of nodes that store each piece of data. The first node sets it for the whole cluster; grapevine ring set changes it."`
+
+	ReplaceAfter time.Duration `name:"replace-after" default:"1h" placeholder:"TIME" help:"When another node has been down for this long, the rest make up its copies. It can still return. 0 means never. The shortest time of all nodes applies."`
 
 	PartitionBits int `name:"partition-bits" default:"8" placeholder:"B" help:"The data is split into 2^B partitions. The first node sets this for the whole cluster, and it cannot be changed."`
 	MaxInFlight   int `name:"max-in-flight" default:"2048" placeholder:"N" help:"Maximum number of concurrent requests; more are asked to retry later."`
@@ -144,7 +146,7 @@ func Default(data string) Config {
 		Data: data, HTTP: "127.0.0.1:0", P2P: "127.0.0.1:0", Gossip: "127.0.0.1:0",
 		Weight: 100, Copies: 3, PartitionBits: 8, MaxInFlight: 2048, MaxStreams: 16384, FileCache: 1024, MaxUploadMB: 100, RemoteMediaMB: 1024, MaxMegapixels: 50,
 		BackupEvery: 24 * time.Hour, BackupKeep: 7, DNSName: "grapevine.", LogLevel: "info", LogFormat: "text",
-		ACMEDirectory: letsEncrypt, PublicHTTP: ":80",
+		ACMEDirectory: letsEncrypt, PublicHTTP: ":80", ReplaceAfter: time.Hour,
 	}
 }
 

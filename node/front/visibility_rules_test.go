@@ -169,6 +169,7 @@ var rules = map[string]rule{
 	"cancel-leave": {}, "confirm-cluster": {}, "renew-certificate": {},
 
 	"get-status": {aggregates: true}, "get-links": {}, "get-overview": {}, "get-history": {}, "list-events": {}, "get-insights": {}, "export-partition": {}, "repair": {}, "backup": {}, "restore": {body: "x"}, "leave": {}, "forget": {},
+	"change-ring":          {},
 	"start-empty":          {},
 	"get-cluster-settings": {}, "change-cluster-settings": {}, "create-join-token": {}, "list-backups": {}, "list-lost-files": {},
 	"revoke-node": {}, "get-secret": {}, "rotate-secret": {}, "finalize-upgrade": {}, "take-over": {body: "x"},

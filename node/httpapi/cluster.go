@@ -222,6 +222,17 @@ func (a *api) operateRoutes() {
 		return &departureReply{d}, err
 	})
 	register(a, operator, huma.Operation{
+		OperationID: "change-ring", Method: http.MethodPatch, Path: "/v1/cluster/ring", Tags: tags,
+		Summary: "Change the number of copies",
+		Description: "It takes effect when the owners have the data; until then it is the ring's next_copies. " +
+			"The current number cancels a change. 409 if a node lacks the disk space.",
+
+		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusConflict},
+	}, func(ctx context.Context, in *struct{ Body apitypes.RingPatch }) (*ringReply, error) {
+		r, err := a.Cluster.ChangeRing(ctx, in.Body)
+		return &ringReply{r}, err
+	})
+	register(a, operator, huma.Operation{
 		OperationID: "start-empty", Method: http.MethodPost, Path: "/v1/cluster/start-empty", Tags: tags,
 		Summary: "Serve the lost partitions again, without their data",
 		Description: "Sign-up is closed first. If the community's settings are lost, it also becomes members-only. " +

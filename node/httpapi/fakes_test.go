@@ -407,6 +407,9 @@ func (f fakeCluster) Forget(ctx context.Context, node string, _ bool) (client.De
 func (f fakeCluster) Revoke(ctx context.Context, node string, acceptLoss bool) (client.Departure, error) {
 	return f.Forget(ctx, node, acceptLoss)
 }
+func (f fakeCluster) ChangeRing(ctx context.Context, _ client.RingPatch) (client.Ring, error) {
+	return f.Ring(ctx), f.do(ctx, social.Identity{}, social.PageRequest{})
+}
 func (f fakeCluster) StartEmpty(ctx context.Context) (client.Loss, error) {
 	return client.Loss{Partitions: []int{}, ToDo: []string{}}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }

@@ -189,6 +189,8 @@ type Cluster interface {
 	// Plan returns what data a change would move, without applying it. If sized is set, it uses the
 	// actual size of each partition instead of the mean.
 	Plan(ctx context.Context, ch apitypes.RingChanges, sized bool) (apitypes.Plan, error)
+	// ChangeRing starts to change the number of copies.
+	ChangeRing(ctx context.Context, patch apitypes.RingPatch) (apitypes.Ring, error)
 	// Leave starts to remove this node from the ring.
 	Leave(ctx context.Context) (apitypes.Departure, error)
 	// CancelLeave keeps a leaving node in the ring.

@@ -65,8 +65,8 @@ type Store struct {
 	mu         sync.Mutex
 	leave      *ring.Ring // the placement after this node has left; nil unless it is leaving
 	wanted     passRequest
-	generation int  // counts the changes of wanted
-	done       bool // a pass that started after wanted was set has completed
+	generation int      // counts the changes of wanted
+	reached    progress // of the passes that started after wanted was set
 }
 
 var _ store.Blocks = (*Store)(nil)

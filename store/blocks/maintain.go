@@ -41,6 +41,15 @@ type passRequest struct {
 	final bool   // the placement is the current one, not a future one
 }
 
+// progress is how far a pass has come.
+type progress int
+
+const (
+	unfinished progress = iota
+	fetchedAll          // it has the blocks that it should have, as far as reachable nodes do
+	sentAll             // it has also handed over all others
+)
+
 // Run reconciles the blocks on this node with those that it should hold, until ctx ends. It checks
 // all blocks hourly and when the ring changes; Changed handles changes in between.
 func (s *Store) Run(ctx context.Context) {
@@ -105,7 +114,9 @@ func (s *Store) kick() {
 
 // Ready reports whether this node has every block that its rows reference and that a reachable node
 // can supply, so that it can count as an owner. The first call starts the check.
-func (s *Store) Ready(now *ring.Ring) bool { return s.requestPass(passRequest{now.Digest(), true}) }
+func (s *Store) Ready(now *ring.Ring) bool {
+	return s.requestPass(passRequest{now.Digest(), true}, fetchedAll)
+}
 
 // HandedOver reports whether all of this node's blocks are on their owners according to next, a
 // placement without this node. final means that next is already in effect. The first call starts
@@ -114,7 +125,7 @@ func (s *Store) HandedOver(next *ring.Ring, final bool) bool {
 	s.mu.Lock()
 	s.leave = next
 	s.mu.Unlock()
-	return s.requestPass(passRequest{next.Digest(), final})
+	return s.requestPass(passRequest{next.Digest(), final}, sentAll)
 }
 
 // Stay undoes HandedOver: this node keeps and fetches the blocks of the current placement again.
@@ -125,18 +136,18 @@ func (s *Store) Stay() {
 }
 
 // requestPass requests a pass, and reports whether one that started after the first such request
-// has completed.
-func (s *Store) requestPass(l passRequest) bool {
+// has come far enough.
+func (s *Store) requestPass(l passRequest, enough progress) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.wanted != l {
-		s.wanted, s.done = l, false
+		s.wanted, s.reached = l, unfinished
 		s.generation++
 	}
-	if !s.done {
+	if s.reached < enough {
 		s.kick()
 	}
-	return s.done
+	return s.reached >= enough
 }
 
 // pass checks all blocks that this node has or should have, in ID order. It reports whether it
@@ -166,21 +177,24 @@ func (s *Store) pass(ctx context.Context, r *ring.Ring, mayRemove bool) bool {
 			s.forgetLoss(id)
 		}
 	}
-	if w.failed.Load() > 0 {
-		s.cfg.Log.Debug("could not copy some file blocks; will retry", "blocks", w.failed.Load())
-		return false
+	reached := w.progress()
+	if reached < sentAll {
+		s.cfg.Log.Debug("could not copy some file blocks; will retry", "blocks", w.unfetched.Load()+w.unsent.Load())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.generation == call && s.wanted == (passRequest{place.Digest(), w.final}) {
-		s.done = true
+		s.reached = max(s.reached, reached)
 	}
-	return w.missing.Load() == 0
+	return reached == sentAll && w.missing.Load() == 0
 }
 
 // Missing returns the number of referenced blocks that this node should have but could not fetch in
 // its last pass.
 func (s *Store) Missing() int64 { return max(0, s.missing.Load()) }
+
+// Bytes returns the size of the blocks on this node's disk.
+func (s *Store) Bytes() int64 { return s.metrics.total().Bytes }
 
 // walk is a pass over all blocks.
 type walk struct {
@@ -188,13 +202,24 @@ type walk struct {
 	ring      *ring.Ring
 	final     bool // ring is the current placement
 	mayRemove bool
-	failed    atomic.Int64 // blocks that could not be copied because nodes are unreachable or full
+	unfetched atomic.Int64 // blocks that could not be fetched because nodes are unreachable or this one is full
+	unsent    atomic.Int64 // blocks that could not be handed over because owners are unreachable or full
 	missing   atomic.Int64 // referenced blocks that no reachable node has, or whose fetch failed
 	lost      blockSet
 
 	ahead []store.BlockID // referenced blocks that were read ahead
 	next  store.BlockID   // the ID at which reading continues
 	more  bool
+}
+
+func (w *walk) progress() progress {
+	switch {
+	case w.unfetched.Load() > 0:
+		return unfinished
+	case w.unsent.Load() > 0:
+		return fetchedAll
+	}
+	return sentAll
 }
 
 // used returns the referenced blocks whose IDs begin with the given byte. It is called for each
@@ -293,7 +318,7 @@ func (w *walk) fetch(ctx context.Context, id store.BlockID) error {
 	case err == nil:
 		return nil
 	case !errors.Is(err, store.ErrNotFound):
-		w.failed.Add(1)
+		w.unfetched.Add(1)
 		w.s.unfetched.Store(&id)
 	default:
 		w.lost.add(id)
@@ -323,7 +348,7 @@ func (s *Store) obtain(ctx context.Context, id store.BlockID) error {
 func (w *walk) handOver(ctx context.Context, p store.Partition, strays []Held) error {
 	owners := w.ring.Owners(p)
 	if len(owners) == 0 || slices.ContainsFunc(owners, func(o p2p.NodeID) bool { return !w.s.alive(o) }) {
-		w.failed.Add(int64(len(strays)))
+		w.unsent.Add(int64(len(strays)))
 		return nil
 	}
 	// A full owner must not keep this node from dropping the blocks that it already has.
@@ -348,7 +373,7 @@ func (w *walk) handOver(ctx context.Context, p store.Partition, strays []Held) e
 			w.s.cfg.Log.Debug("could not hand off file blocks; will retry", "to", owner.Short(), "error", err)
 		}
 	}
-	w.failed.Add(int64(len(unsent)))
+	w.unsent.Add(int64(len(unsent)))
 	for _, h := range strays {
 		if !w.final || unsent[h.ID] {
 			continue

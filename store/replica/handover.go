@@ -8,11 +8,12 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// PeerCaughtUp asks a peer whether it stores partitions and has caught up with them.
-func (h memberHost) PeerCaughtUp(peer p2p.NodeID, ps []store.Partition) bool {
+// PeerIsPrepared implements membership.Node.
+func (h memberHost) PeerIsPrepared(peer p2p.NodeID, ps []store.Partition) bool {
 	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
-		answer, err := h.exchangeVectors(h.ctx, peer, chunk)
-		if err != nil || slices.ContainsFunc(chunk, func(p store.Partition) bool { return !answer.keeps(p) }) {
+		answer, err := h.askVectors(h.ctx, peer, vecsRequest{Partitions: chunk, Prepared: true})
+		lags := func(p store.Partition) bool { return !answer.keeps(p) }
+		if err != nil || answer.reply.Unprepared || slices.ContainsFunc(chunk, lags) {
 			return false
 		}
 	}

@@ -10,11 +10,12 @@ import (
 	"grapevine/store/ring"
 )
 
-// Errors of Leave, Stay and Forget.
+// Errors of the methods that change the ring.
 var (
 	ErrLastMember    = membership.ErrLastMember
 	ErrGone          = membership.ErrGone
 	ErrAlive         = membership.ErrAlive
+	ErrUpgrading     = membership.ErrUpgrading
 	ErrUnknownMember = membership.ErrUnknownMember
 )
 
@@ -36,6 +37,12 @@ func (s *Store) Left() <-chan struct{} { return s.membership.Left() }
 
 // Forget removes a dead member from the ring, or returns ErrUnknownMember or ErrAlive.
 func (s *Store) Forget(id p2p.NodeID) error { return s.membership.Forget(id) }
+
+// Replace has others make up the copies of a dead member, or returns an error of Forget or ErrUpgrading.
+func (s *Store) Replace(id p2p.NodeID) error { return s.membership.Replace(id) }
+
+// SetCopies begins to change the number of copies, or returns ErrUpgrading.
+func (s *Store) SetCopies(n int) error { return s.membership.SetCopies(n) }
 
 // Drain makes the store refuse the reads and writes of peers while other members can serve them.
 func (s *Store) Drain() { s.membership.Drain() }

@@ -21,7 +21,7 @@ func TestPeerWithNewerVersionIsNotBanned(t *testing.T) {
 	later[0]++
 	_, batchErr := decodeBatch(later, eighth)
 	view := ring.NewView(ring.Cluster{ID: "c"}).Append(nil)
-	view[0]++
+	view[0] = 100
 	_, _, viewErr := ring.ConsumeView(view)
 	for range 2 * maxMalformed {
 		for _, err := range []error{batchErr, viewErr} {

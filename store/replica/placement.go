@@ -65,6 +65,9 @@ func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 	return pl
 }
 
+// willOwn reports whether this node is a future owner of a partition.
+func (pl *placement) willOwn(p store.Partition) bool { return pl.hold[p] && !pl.own[p] }
+
 // firstOwner returns the first peer in order that owns a partition and satisfies fit, or "". Using
 // the same order for many partitions assigns them all to a few peers.
 func (pl *placement) firstOwner(p store.Partition, order []p2p.NodeID, fit func(p2p.NodeID) bool) p2p.NodeID {

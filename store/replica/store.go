@@ -50,6 +50,8 @@ type Config struct {
 	// Edge means that the node stays out of the ring and holds no hints: it only forwards requests
 	// to owners. It has no effect on a node that is already a member.
 	Edge bool
+	// AllKnowSteps reports whether all nodes can prepare for a new weight, zone or number of copies; default always.
+	AllKnowSteps func() bool
 
 	// Indexed reports whether ScanIndex supports a family.
 	Indexed func(store.Family) bool
@@ -210,6 +212,7 @@ func Open(cfg Config) (*Store, error) {
 	s.membership, err = membership.Open(s.ctx, membership.Config{
 		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge,
 		Transport: s.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members, Malformed: s.malformed, Log: cfg.Log,
+		AllKnowSteps: cfg.AllKnowSteps,
 	})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("replica: %w", err), s.links.Close(), s.publisher.Close())
@@ -249,6 +252,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.AllHaveIndexes == nil {
 		c.AllHaveIndexes = func() bool { return true }
+	}
+	if c.AllKnowSteps == nil {
+		c.AllKnowSteps = func() bool { return true }
 	}
 	if c.Stamp == nil {
 		c.Stamp = func(store.Key) uint64 { return 0 }

@@ -31,6 +31,8 @@ type syncReply struct {
 type vecsRequest struct {
 	Partitions []store.Partition `cbor:"1,keyasint"`
 	Vectors    [][]byte          `cbor:"2,keyasint"` // the caller's
+	// Prepared asks for vecsReply.Unprepared.
+	Prepared bool `cbor:"3,keyasint,omitempty"`
 }
 
 type vecsReply struct {
@@ -38,6 +40,8 @@ type vecsReply struct {
 	Ready      []store.Partition `cbor:"2,keyasint,omitempty"` // stored and caught up
 	Incomplete []store.Partition `cbor:"3,keyasint,omitempty"` // never complete
 	Full       []store.Partition `cbor:"4,keyasint,omitempty"` // stored and once complete, but behind for lack of disk space
+	// Unprepared means that the peer is a future owner of one of the partitions, and not ready to be an owner.
+	Unprepared bool `cbor:"5,keyasint,omitempty"`
 }
 
 // answer is a peer's state of some partitions.
@@ -59,9 +63,14 @@ func (a *answer) incomplete() []store.Partition { return a.reply.Incomplete }
 
 // exchangeVectors sends this node's vectors to a peer and returns the peer's.
 func (s *Store) exchangeVectors(ctx context.Context, peer p2p.NodeID, ps []store.Partition) (*answer, error) {
+	return s.askVectors(ctx, peer, vecsRequest{Partitions: ps})
+}
+
+// askVectors is exchangeVectors for a request that lacks only the vectors.
+func (s *Store) askVectors(ctx context.Context, peer p2p.NodeID, request vecsRequest) (*answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	request := vecsRequest{Partitions: ps}
+	ps := request.Partitions
 	for _, p := range ps {
 		request.Vectors = append(request.Vectors, s.partitions[p].snapshot().Append(nil))
 	}
@@ -149,6 +158,9 @@ func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsReque
 	}
 	if len(behind.partitions) > 0 {
 		s.kick(behind)
+	}
+	if request.Prepared && slices.ContainsFunc(request.Partitions, s.placement.Load().willOwn) {
+		reply.Unprepared = !s.membership.IsPrepared()
 	}
 	return reply, nil
 }

@@ -2,9 +2,8 @@
 // of the cluster's members. It performs no I/O and uses no goroutine or clock.
 //
 // A View is the membership that nodes gossip and persist: a state-based CRDT with one
-// entry per node. Membership is not liveness; entries change by explicit actions only:
-// join, leave, forget. A Ring is the placement computed from a view. Equal views give
-// equal rings on every machine.
+// entry per node. Membership is not liveness; entries change by explicit actions only.
+// A Ring is the placement computed from a view. Equal views give equal rings on every machine.
 //
 // # Placement
 //
@@ -17,19 +16,15 @@
 // a member of weight w that hashes to the uniform u draws -ln(u)/w, and the least draw
 // wins, which makes shares proportional to weights.
 //
-// # Transitions
+// # Changes
 //
-// Owners count for reads and acknowledgements. They are chosen among the members that are
-// Active or Leaving. Joining members, and the successors of Leaving ones, are FutureOwners:
-// they receive every write while they copy the earlier data. The future owners of a
-// partition are all that may own it, in whatever order the current joins and leaves end,
-// so no member becomes an owner without having been told to prepare. The price is that
-// each of several joining members prepares as if it joined alone, and copies more than it
-// keeps. It is cheaper to let members join one after another.
-//
-// A new weight or zone of an Active member moves ownership at once, without preparation.
-// A new owner serves no reads before it has caught up, and a former owner keeps its copy
-// until then. Change few members at a time, so that enough owners are caught up.
+// Owners count for reads and acknowledgements. A join, a departure, a new weight or zone, and a new
+// number of copies are each announced in the view first, and leave the owners as they are until they
+// are completed. Meanwhile the nodes that will own a partition are its FutureOwners: they receive every
+// write while they copy the earlier data. The future owners of a partition are all that may own it,
+// in whatever order the pending changes are completed, so no member becomes an owner without having been
+// told to prepare. The price is that each of several joining members prepares as if it joined alone,
+// and copies more than it keeps. It is cheaper to let members join one after another.
 //
 // Plan computes in advance what moves between two views.
 package ring

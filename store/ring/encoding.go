@@ -26,14 +26,32 @@ const (
 	maxPartitionBits = 16
 )
 
-// formatVersion is the first byte of every encoding.
-const formatVersion = 1
+// The first byte of an encoding is its version. A view without steps has the first, which earlier builds read too.
+const (
+	withoutSteps = 1
+	withSteps    = 2
+)
+
+func (v *View) version() byte {
+	hasSteps := v.copies.step > 0
+	for _, m := range v.members {
+		hasSteps = hasSteps || m.Step > 0
+	}
+	if hasSteps {
+		return withSteps
+	}
+	return withoutSteps
+}
 
 // Append appends the encoding of v. Equal views have equal encodings.
 func (v *View) Append(b []byte) []byte {
-	b = append(b, formatVersion)
+	version := v.version()
+	b = append(b, version)
 	b = appendString(b, v.cluster.ID)
 	b = append(b, v.cluster.PartitionBits, byte(v.cluster.Copies))
+	if version == withSteps {
+		b = append(binary.AppendUvarint(b, uint64(v.copies.step)), byte(v.copies.next))
+	}
 	b = binary.AppendUvarint(b, uint64(len(v.members)))
 	for _, m := range v.Members() {
 		b = appendString(b, string(m.Node))
@@ -42,8 +60,19 @@ func (v *View) Append(b []byte) []byte {
 		b = binary.AppendUvarint(b, uint64(m.Weight))
 		b = appendString(b, m.Zone)
 		b = binary.AppendUvarint(b, m.Epoch)
+		if version == withSteps {
+			b = append(binary.AppendUvarint(b, uint64(m.Step)), flag(m.Changing))
+			b = appendString(binary.AppendUvarint(b, uint64(m.Next.Weight)), m.Next.Zone)
+		}
 	}
 	return b
+}
+
+func flag(set bool) byte {
+	if set {
+		return 1
+	}
+	return 0
 }
 
 // ConsumeView reads a view from the front of b and returns the rest. It returns
@@ -52,22 +81,32 @@ func (v *View) Append(b []byte) []byte {
 func ConsumeView(b []byte) (*View, []byte, error) {
 	d := decoder{rest: b}
 	version := d.byte()
-	if version > formatVersion {
+	if version > withSteps {
 		return nil, nil, ErrLater
 	}
 	c := Cluster{ID: d.string(MaxClusterID), PartitionBits: d.byte(), Copies: int(d.byte())}
+	v := NewView(c)
+	if version == withSteps {
+		v.copies = copiesChange{uint32(d.uvarint(math.MaxUint32)), int(d.uvarint(MaxCopies))}
+	}
 	count := d.uvarint(MaxMembers)
-	if d.failed || version != formatVersion || c != c.normal() {
+	if d.failed || c != c.normal() || v.copies.step == 0 && v.copies.next != 0 {
 		return nil, nil, ErrMalformed
 	}
-	v := NewView(c)
 	var previous p2p.NodeID
 	for range count {
 		m := d.member()
+		if version == withSteps {
+			m.Step, m.Changing = uint32(d.uvarint(math.MaxUint32)), d.uvarint(1) == 1
+			m.Next = Role{uint32(d.uvarint(math.MaxUint32)), d.string(MaxZone)}
+		}
 		if d.failed || !m.valid() || m.Node <= previous {
 			return nil, nil, ErrMalformed
 		}
 		v.members[m.Node], previous = m, m.Node
+	}
+	if version != v.version() {
+		return nil, nil, ErrMalformed
 	}
 	return v, d.rest, nil
 }

@@ -18,8 +18,8 @@ type Move struct {
 }
 
 // Plan returns the moves when the view changes from one to another of the same cluster,
-// ascending by partition. It compares owners only. To include joins and leaves in
-// progress, pass the result of Settled.
+// ascending by partition. It compares owners only. To include pending
+// changes, pass the result of Settled.
 func Plan(from, to *View) []Move {
 	before, after := New(from), New(to)
 	var moves []Move
@@ -31,22 +31,6 @@ func Plan(from, to *View) []Move {
 		}
 	}
 	return moves
-}
-
-// Settled returns the view as it will be when the current joins and leaves have ended.
-func (v *View) Settled() *View {
-	out := v.Clone()
-	for _, m := range v.Members() {
-		switch m.State {
-		case Joining:
-			m.State = Active
-		case Leaving:
-			m.State = Gone
-		case Active, Gone:
-		}
-		out.Set(m)
-	}
-	return out
 }
 
 // Load is the sum of a plan's moves to and from one node.

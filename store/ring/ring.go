@@ -21,41 +21,36 @@ func New(v *View) *Ring {
 	r := &Ring{view: v.Clone(), digest: v.Digest()}
 	r.owners = make([][]p2p.NodeID, r.Partitions())
 	r.coming = make([][]p2p.NodeID, r.Partitions())
-	members := r.view.Members()
-	scratch := make([]candidate, 0, len(members))
+	all := candidates(r.view)
 	for p := range r.owners {
-		ranked := rank(scratch, members, store.Partition(p))
-		r.owners[p] = place(ranked, r.Copies(), func(m *Member) bool {
-			return m.State == Active || m.State == Leaving
-		})
-		r.coming[p] = coming(ranked, r.Copies(), r.owners[p])
+		ranked := rank(all, store.Partition(p))
+		r.owners[p] = place(ranked, r.Copies(), func(c *candidate) bool { return c.current })
+		r.coming[p] = coming(ranked, max(r.Copies(), v.NextCopies()), r.owners[p])
 	}
 	return r
 }
 
-// coming returns the members, other than owners, that will own the partition in some
-// order of the current joins and leaves, best first. An additional member can only
-// displace others. A member will therefore own the partition at some point exactly if it
-// would own it when only it and the Active members remained.
+// coming returns the members, other than owners, that may own the partition in some order of the
+// pending changes, best first. An additional member or a higher weight can only displace others.
+// A member can therefore own the partition only if it would own it among the lasting roles of the others.
 func coming(ranked []candidate, n int, owners []p2p.NodeID) []p2p.NodeID {
-	lasting := place(ranked, n, isActive)
+	lasting := place(ranked, n, func(c *candidate) bool { return c.lasting })
 	var out []p2p.NodeID
-	for _, c := range ranked {
-		if c.State == Gone || slices.Contains(owners, c.Node) {
+	for i := range ranked {
+		c := &ranked[i]
+		if slices.Contains(owners, c.node) || slices.Contains(out, c.node) {
 			continue
 		}
 		will := lasting
-		if c.State != Active {
-			will = place(ranked, n, func(m *Member) bool { return isActive(m) || m.Node == c.Node })
+		if !c.lasting {
+			will = place(ranked, n, func(o *candidate) bool { return o == c || o.lasting && o.node != c.node })
 		}
-		if slices.Contains(will, c.Node) {
-			out = append(out, c.Node)
+		if slices.Contains(will, c.node) {
+			out = append(out, c.node)
 		}
 	}
 	return out
 }
-
-func isActive(m *Member) bool { return m.State == Active }
 
 // View returns a copy of the view that the ring was computed from.
 func (r *Ring) View() *View { return r.view.Clone() }
@@ -108,18 +103,18 @@ func (r *Ring) Coordinators(p store.Partition, zone string) []p2p.NodeID {
 	return order
 }
 
-// FutureOwners returns the members, other than the owners, that may own p once the current
-// joins and leaves have ended. They receive every write of p too. The caller must not
+// FutureOwners returns the members, other than the owners, that may own p once the pending
+// changes are completed. They receive every write of p too. The caller must not
 // modify the slice.
 func (r *Ring) FutureOwners(p store.Partition) []p2p.NodeID { return r.coming[p] }
 
 // Ranked returns all members that can store data, in the order in which they would own p. The
-// owners come first, unless zones, joins or leaves change the choice of owners.
+// owners come first, unless zones or pending changes affect the choice of owners.
 func (r *Ring) Ranked(p store.Partition) []p2p.NodeID {
 	var out []p2p.NodeID
-	for _, c := range rank(nil, r.view.Members(), p) {
-		if c.State != Gone {
-			out = append(out, c.Node)
+	for _, c := range rank(candidates(r.view), p) {
+		if !slices.Contains(out, c.node) {
+			out = append(out, c.node)
 		}
 	}
 	return out

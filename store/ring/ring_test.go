@@ -80,17 +80,33 @@ func TestSlotsMapToTheirPartition(t *testing.T) {
 	}
 }
 
-// drawView generates a cluster of members in any state, weight and zone.
+func drawRole(t *rapid.T) ring.Role {
+	return ring.Role{
+		Weight: rapid.SampledFrom([]uint32{100, 100, 50, 400, 0}).Draw(t, "weight"),
+		Zone:   rapid.SampledFrom([]string{"", "a", "b", "c"}).Draw(t, "zone"),
+	}
+}
+
+// drawView generates a cluster with any pending changes.
 func drawView(t *rapid.T) *ring.View {
 	v := ring.NewView(ring.Cluster{ID: "test", PartitionBits: 5, Copies: rapid.IntRange(1, 4).Draw(t, "copies")})
 	for i := range rapid.IntRange(1, 10).Draw(t, "members") {
-		v.Set(ring.Member{
-			Node:   node(i),
-			State:  rapid.SampledFrom([]ring.State{ring.Active, ring.Active, ring.Joining, ring.Leaving, ring.Gone}).Draw(t, "state"),
-			Weight: rapid.SampledFrom([]uint32{100, 100, 50, 400, 0}).Draw(t, "weight"),
-			Zone:   rapid.SampledFrom([]string{"", "a", "b", "c"}).Draw(t, "zone"),
-			Epoch:  1,
-		})
+		states := []ring.State{ring.Active, ring.Active, ring.Joining, ring.Leaving, ring.Gone}
+		m := ring.Member{Node: node(i), State: rapid.SampledFrom(states).Draw(t, "state"), Epoch: 1}
+		m = m.Announce(drawRole(t))
+		if m.Changing && m.Pending() {
+			m = m.Complete()
+		}
+		switch next := drawRole(t); rapid.IntRange(0, 3).Draw(t, "change") {
+		case 0:
+			m = m.Announce(next)
+		case 1:
+			m = m.Announce(ring.Role{Weight: next.Weight, Zone: m.Zone})
+		}
+		v.Set(m)
+	}
+	if rapid.Bool().Draw(t, "other copies") {
+		v.AnnounceCopies(rapid.IntRange(1, 5).Draw(t, "next copies"))
 	}
 	return v
 }
@@ -130,7 +146,7 @@ func TestOwnersAreActiveOrLeavingWithNonZeroWeight(t *testing.T) {
 	})
 }
 
-// In whatever order the current joins and leaves end, every new owner was an owner or
+// In whatever order the pending changes are completed, every new owner was an owner or
 // a future owner when they began.
 func TestComingIncludesEveryFutureOwner(t *testing.T) {
 	t.Parallel()
@@ -138,14 +154,10 @@ func TestComingIncludesEveryFutureOwner(t *testing.T) {
 		v := drawView(t)
 		before := ring.New(v)
 		for range rapid.IntRange(1, 10).Draw(t, "steps") {
-			m := rapid.SampledFrom(v.Members()).Draw(t, "member")
-			switch m.State {
-			case ring.Joining:
-				m.State = ring.Active
-			case ring.Leaving:
-				m.State = ring.Gone
-			}
-			v.Set(m)
+			v.Set(rapid.SampledFrom(v.Members()).Draw(t, "member").Complete())
+		}
+		if rapid.Bool().Draw(t, "copies too") {
+			v.CompleteCopies()
 		}
 		after := ring.New(v)
 		for _, p := range partitions(after) {

@@ -43,7 +43,7 @@ func (s State) String() string {
 }
 
 // Member is the entry of one node. Every change other than moving State forward must
-// raise Epoch.
+// raise Epoch or Step.
 type Member struct {
 	Node    p2p.NodeID     // 1 to MaxNode bytes
 	Replica causal.Replica // the incarnation of the node's disk
@@ -51,27 +51,40 @@ type Member struct {
 	Weight  uint32 // share of the data: 100 is one ordinary node, 0 owns nothing
 	Zone    string // failure domain, "" if unknown; at most MaxZone bytes
 	Epoch   uint64
+
+	// Step counts the announcements and completions of new roles. Other nodes may raise it, unlike Epoch.
+	Step uint32
+	// Changing means that Next is announced as the member's role. Otherwise Next is zero.
+	Changing bool
+	Next     Role
 }
 
 // supersedes reports whether m replaces o, an entry of the same node: by epoch, then
-// state. The other fields are compared only to make the order total, so that merging does
+// state, then step. The other fields are compared only to make the order total, so that merging does
 // not depend on the order of entries.
 func (m Member) supersedes(o Member) bool {
 	return cmp.Or(
 		cmp.Compare(m.Epoch, o.Epoch),
 		cmp.Compare(m.State, o.State),
+		cmp.Compare(m.Step, o.Step),
 		cmp.Compare(m.Replica, o.Replica),
 		cmp.Compare(m.Weight, o.Weight),
 		cmp.Compare(m.Zone, o.Zone),
+		cmp.Compare(flag(m.Changing), flag(o.Changing)),
+		cmp.Compare(m.Next.Weight, o.Next.Weight),
+		cmp.Compare(m.Next.Zone, o.Next.Zone),
 	) > 0
 }
 
 // valid reports whether m is within bounds.
 func (m Member) valid() bool {
-	return m.Node != "" && len(m.Node) <= MaxNode && len(m.Zone) <= MaxZone && m.State <= Gone
+	// The next zone shares the limit of the node, so that the largest view fits a message.
+	fits := len(m.Node)+len(m.Next.Zone) <= MaxNode && len(m.Zone) <= MaxZone && len(m.Next.Zone) <= MaxZone
+	isConsistent := m.Changing && m.Step > 0 || !m.Changing && m.Next == Role{}
+	return m.Node != "" && m.State <= Gone && fits && isConsistent
 }
 
-// Cluster is the configuration that is fixed when a cluster is founded.
+// Cluster is the configuration of a cluster. Only Copies can change after it is founded.
 type Cluster struct {
 	ID            string // at most MaxClusterID bytes
 	PartitionBits uint8  // 1 to 16: there are 2^PartitionBits partitions
@@ -96,6 +109,7 @@ func (c Cluster) normal() Cluster {
 // concurrent use.
 type View struct {
 	cluster Cluster
+	copies  copiesChange
 	members map[p2p.NodeID]Member
 }
 
@@ -138,9 +152,11 @@ func (v *View) Set(m Member) (changed bool) {
 // Merge merges all entries of o and reports whether any changed v. It returns
 // ErrOtherCluster, and changes nothing, if o belongs to another cluster.
 func (v *View) Merge(o *View) (changed bool, err error) {
-	if v.cluster != o.cluster {
+	foundedAlike := v.cluster.Copies == o.cluster.Copies || v.copies.step > 0 || o.copies.step > 0
+	if v.cluster.ID != o.cluster.ID || v.cluster.PartitionBits != o.cluster.PartitionBits || !foundedAlike {
 		return false, ErrOtherCluster
 	}
+	changed = v.mergeCopies(o)
 	for _, m := range o.members {
 		if v.Set(m) {
 			changed = true
@@ -155,5 +171,5 @@ func (v *View) Digest() uint64 { return xxh3.Hash(v.Append(nil)) }
 
 // Clone returns an independent copy.
 func (v *View) Clone() *View {
-	return &View{cluster: v.cluster, members: maps.Clone(v.members)}
+	return &View{cluster: v.cluster, copies: v.copies, members: maps.Clone(v.members)}
 }

@@ -16,7 +16,7 @@ import (
 // drawMembers generates entries that often agree in node, epoch and state.
 func drawMembers(t *rapid.T) []ring.Member {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) ring.Member {
-		return ring.Member{
+		m := ring.Member{
 			Node:    node(rapid.IntRange(0, 2).Draw(t, "node")),
 			Replica: causal.Replica(rapid.Uint64Range(1, 2).Draw(t, "replica")),
 			State:   ring.State(rapid.IntRange(0, 3).Draw(t, "state")),
@@ -24,13 +24,23 @@ func drawMembers(t *rapid.T) []ring.Member {
 			Zone:    rapid.SampledFrom([]string{"", "a"}).Draw(t, "zone"),
 			Epoch:   rapid.Uint64Range(0, 2).Draw(t, "epoch"),
 		}
+		for range rapid.IntRange(0, 2).Draw(t, "announcements") {
+			m = m.Announce(drawRole(t))
+		}
+		return m
 	}), 0, 6).Draw(t, "entries")
 }
 
-func viewOf(ms []ring.Member) *ring.View {
+// drawMerged generates a view that has merged some entries, and may have changed its copies.
+func drawMerged(t *rapid.T) *ring.View {
 	v := ring.NewView(ring.Cluster{ID: "test"})
-	for _, m := range ms {
+	for _, m := range drawMembers(t) {
 		v.Set(m)
+	}
+	for range rapid.IntRange(0, 2).Draw(t, "changes of copies") {
+		if v.AnnounceCopies(rapid.IntRange(2, 4).Draw(t, "copies")); rapid.Bool().Draw(t, "completed") {
+			v.CompleteCopies()
+		}
 	}
 	return v
 }
@@ -51,7 +61,7 @@ func equal(a, b *ring.View) bool {
 func TestMergingViewsIsCommutativeAssociativeAndIdempotent(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		a, b, c := viewOf(drawMembers(t)), viewOf(drawMembers(t)), viewOf(drawMembers(t))
+		a, b, c := drawMerged(t), drawMerged(t), drawMerged(t)
 		if !equal(merged(t, a, b), merged(t, b, a)) {
 			t.Fatal("not commutative")
 		}
@@ -151,6 +161,7 @@ func TestTheLargestViewFitsAMessage(t *testing.T) {
 		v.Set(ring.Member{
 			Node: p2p.NodeID(id + strings.Repeat("n", ring.MaxNode-len(id))), Replica: 1<<64 - 1,
 			State: ring.Gone, Weight: 1<<32 - 1, Zone: strings.Repeat("z", ring.MaxZone), Epoch: 1<<64 - 1,
+			Step: 1<<32 - 1, Changing: true, Next: ring.Role{Weight: 1<<32 - 1},
 		})
 	}
 	if size := len(v.Append(nil)); size > p2p.MaxMessage {
@@ -161,7 +172,7 @@ func TestTheLargestViewFitsAMessage(t *testing.T) {
 func TestViewEncodingRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		v := viewOf(drawMembers(t))
+		v := drawMerged(t)
 		encoded := v.Append(nil)
 		got, rest, err := ring.ConsumeView(append(encoded, "rest"...))
 		if err != nil || string(rest) != "rest" || !equal(got, v) {

@@ -9,13 +9,33 @@ import (
 
 // underWay returns the background work of the nodes, such as transfers.
 func (s Reports) underWay() []string {
-	out := []string{}
+	out := append([]string{}, s.ringChanges()...)
 	for _, v := range s.Nodes {
 		if v.Err == nil {
 			out = append(out, v.underWay()...)
 		}
 	}
 	return append(out, s.unstable()...)
+}
+
+// ringChanges returns the new weights, zones and number of copies that are not in effect yet.
+func (s Reports) ringChanges() (out []string) {
+	const when = "once the new owners have their data"
+	if n := s.Ring.NextCopies; n != 0 {
+		out = append(out, fmt.Sprintf("the cluster changes from %d to %s, %s", s.Ring.Copies, Count(n, "copy"), when))
+	}
+	for _, m := range s.Ring.Members {
+		switch name := shortID(m.ID); {
+		case m.Next == nil:
+		case m.Next.Weight == 0 && !s.Alive(m.ID):
+			out = append(out, "the other nodes are making up the copies of node "+name)
+		case m.Next.Zone != m.Zone:
+			out = append(out, fmt.Sprintf("node %s gets zone %q and weight %d, %s", name, m.Next.Zone, m.Next.Weight, when))
+		default:
+			out = append(out, fmt.Sprintf("node %s gets weight %d, %s", name, m.Next.Weight, when))
+		}
+	}
+	return out
 }
 
 func (v View) underWay() (out []string) {

@@ -111,7 +111,21 @@ func (s Reports) consequences(silent []View) []string {
 	if lost := s.lost(silent); lost != "" {
 		out = append(out, lost)
 	}
-	return append(out, s.missingCopies(silent)...)
+	return slices.Concat(out, s.missingCopies(silent), s.placeInRing(silent))
+}
+
+// placeInRing returns a note on each silent node that holds up a change of the ring, or is not needed.
+func (s Reports) placeInRing(silent []View) (out []string) {
+	for _, m := range s.Ring.Members {
+		switch {
+		case !slices.ContainsFunc(silent, func(v View) bool { return v.Member.ID == m.ID }):
+		case m.Incoming > 0 && m.State == "active":
+			out = append(out, "a change of the ring waits for node "+shortID(m.ID))
+		case m.Weight == 0:
+			out = append(out, "node "+shortID(m.ID)+" owns no partitions: the other nodes have all copies")
+		}
+	}
+	return out
 }
 
 // listed names nodes: "node a", "nodes a, b".

@@ -77,8 +77,11 @@ func (s *Service) Ring(ctx context.Context) apitypes.Ring {
 	if r == nil {
 		return apitypes.Ring{Members: []apitypes.RingMember{}}
 	}
-	owned, primary := map[p2p.NodeID]int{}, map[p2p.NodeID]int{}
+	owned, primary, incoming := map[p2p.NodeID]int{}, map[p2p.NodeID]int{}, map[p2p.NodeID]int{}
 	for i := range r.Partitions() {
+		for _, o := range r.FutureOwners(store.Partition(i)) {
+			incoming[o]++
+		}
 		for n, o := range r.Owners(store.Partition(i)) {
 			owned[o]++
 			if n == 0 {
@@ -87,7 +90,7 @@ func (s *Service) Ring(ctx context.Context) apitypes.Ring {
 		}
 	}
 	out := apitypes.Ring{
-		Cluster: r.Cluster().ID, Partitions: r.Partitions(), Copies: r.Copies(),
+		Cluster: r.Cluster().ID, Partitions: r.Partitions(), Copies: r.Copies(), NextCopies: r.View().NextCopies(),
 		Digest: sum(r.Digest()), Members: []apitypes.RingMember{},
 	}
 	names := map[string]string{}
@@ -95,10 +98,14 @@ func (s *Service) Ring(ctx context.Context) apitypes.Ring {
 		names[m.ID] = m.Name
 	}
 	for _, m := range r.View().Members() {
-		out.Members = append(out.Members, apitypes.RingMember{
+		member := apitypes.RingMember{
 			ID: string(m.Node), Name: names[string(m.Node)], State: m.State.String(), Weight: int(m.Weight), Zone: m.Zone,
-			Epoch: m.Epoch, Owned: owned[m.Node], Primary: primary[m.Node],
-		})
+			Epoch: m.Epoch, Owned: owned[m.Node], Primary: primary[m.Node], Incoming: incoming[m.Node],
+		}
+		if m.Changing && m.Pending() {
+			member.Next = &apitypes.RingRole{Weight: int(m.Next.Weight), Zone: m.Next.Zone}
+		}
+		out.Members = append(out.Members, member)
 	}
 	return out
 }

@@ -111,6 +111,7 @@ type absence struct {
 	owner     bool // it owns partitions that this node owns too
 	awaited   bool // writes wait for its confirmation
 	successor bool // this node is leaving, and the absent one must first have its data
+	noRoom    bool // it is not replaced, for lack of disk space
 }
 
 // down returns the nodes that are down and whose absence affects this node.
@@ -119,7 +120,7 @@ func (s *Service) down(status []replica.PartitionStatus, waits map[p2p.NodeID]in
 	leaves := state == ring.Leaving.String() || state == ring.Gone.String()
 	note := func(id p2p.NodeID) *absence {
 		if missed[id] == nil {
-			missed[id] = &absence{node: id}
+			missed[id] = &absence{node: id, noRoom: s.lacksSpaceFor(id)}
 		}
 		return missed[id]
 	}
@@ -154,6 +155,9 @@ func (a absence) problem() apitypes.HealthProblem {
 	var why []string
 	if a.owner {
 		why = append(why, "its copies are missing")
+	}
+	if a.owner && a.noRoom {
+		why = append(why, "the other nodes lack the disk space to make them up")
 	}
 	if a.successor {
 		why = append(why, health.BlocksLeave)

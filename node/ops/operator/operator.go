@@ -54,6 +54,10 @@ type Config struct {
 		ClosedSettings(ctx context.Context) ([]store.Mutation, error)
 		CloseSignUp(ctx context.Context) error
 	}
+	// AllKnowSteps is that of replica.Config.
+	AllKnowSteps func() bool
+	// BlockBytes returns the size of the node's file blocks.
+	BlockBytes func() int64
 	// Reachable reports whether there is a connection to a peer.
 	Reachable func(p2p.NodeID) bool
 	// Draining and Stopping report whether the node is about to stop, and whether it has stopped
@@ -130,6 +134,8 @@ type replicas interface {
 	Leave() error
 	Stay(ctx context.Context) error
 	Forget(id p2p.NodeID) error
+	Replace(id p2p.NodeID) error
+	SetCopies(n int) error
 	Repair()
 	CompleteCopies(ctx context.Context) (holders [][]p2p.NodeID, silent []p2p.NodeID)
 	StartEmpty(ctx context.Context, lost []store.Partition, first []store.Mutation) error
@@ -144,6 +150,7 @@ type Service struct {
 	statusCache  statusCache
 	past         *history.History
 	load         atomic.Pointer[apitypes.LoadEstimate] // nil before the first estimate
+	notReplaced  atomic.Pointer[[]p2p.NodeID]          // for lack of disk space
 }
 
 // New returns a Service, and starts answering requests from other nodes.

@@ -152,7 +152,9 @@ type report struct {
 	apitypes.NodeReport
 	Cluster string `json:"cluster,omitempty"`
 	Digest  string `json:"ring_digest,omitempty"`
-	Whole   []byte `json:"whole,omitempty"` // a standing
+	Whole   []byte `json:"whole,omitempty"` // a partitionSet
+	// BlockBytes is the size of its file blocks, which Load does not include.
+	BlockBytes int64 `json:"block_bytes,omitempty"`
 }
 
 // view returns the input of health.Of.
@@ -212,7 +214,7 @@ func (s *Service) report(ctx context.Context, flags byte) (report, error) {
 			Health: &own, Load: &load, Rates: s.past.Latest(), Sees: health.Contacts(s.Members(ctx)), Rows: s.rows(),
 			Settings: &apitypes.NodeSettings{Common: s.cfg.Settings(), Admin: s.cfg.Admin, PublicURL: s.cfg.PublicURL, Loopback: s.cfg.Loopback, LacksFFmpeg: s.cfg.LacksFFmpeg},
 		},
-		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.completePartitions(),
+		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.completePartitions(), BlockBytes: s.cfg.BlockBytes(),
 	}
 	if s.cfg.Certificate != nil {
 		r.Certificate = new(s.cfg.Certificate())

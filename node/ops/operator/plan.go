@@ -55,7 +55,7 @@ func (s *Service) Plan(ctx context.Context, ch apitypes.RingChanges, sized bool)
 	return out, nil
 }
 
-// changed returns the view that results from the joins and leaves under way, followed by
+// changed returns the view that results from the pending changes, followed by
 // the given changes.
 func changed(from *ring.View, members []apitypes.Member, ch apitypes.RingChanges) (*ring.View, error) {
 	to := from.Settled()

@@ -36,6 +36,9 @@ const (
 // release: it moves to Version whenever indexVersion rises.
 var StoredIndexes = feature(Feature{Name: "indexes that keep long lists and large counts fast", Version: 5})
 
+// RingSteps is the announcement of changes in the ring view. Without it, a new weight or zone takes effect at once.
+var RingSteps = feature(Feature{Name: "replacing nodes that stay down, and changing the number of copies", Version: 6})
+
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 

@@ -605,6 +605,9 @@ func isFilterEntry(k store.Key) bool { return !isFilterRule(k) }
 
 // exempt has the routes that need no case, by reason.
 var exempt = map[string]each{
+	"it sets one value of the ring view, which merges": {
+		`PATCH /v1/cluster/ring`,
+	},
 	"a repeat finds no lost partition, or writes the same rows": {
 		`POST /v1/cluster/start-empty`,
 	},

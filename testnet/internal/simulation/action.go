@@ -46,6 +46,9 @@ type Schedule struct {
 	RowCache  uint64        `json:"row_cache,omitempty"` // its size in bytes; 0 is more than any run needs
 	Federates bool          `json:"federates,omitempty"` // the cluster exchanges activities with two other servers
 	Acts      []Action      `json:"acts,omitempty"`
+
+	// ReplaceAfter is --replace-after; 0 is never.
+	ReplaceAfter time.Duration `json:"replace_after,omitempty"`
 }
 
 // Write writes the schedule to a file, one action per line.

@@ -180,6 +180,12 @@ func (w *world) unequalRings() *fault {
 		} else if r.Digest() != first.Digest() {
 			return &fault{Converged, fmt.Sprintf("%s sees another ring", p.id)}
 		}
+		if m, _ := first.View().Member(p.id); m.Changing || m.Role() != (ring.Role{Weight: p.weight, Zone: p.zone}) {
+			return &fault{Converged, fmt.Sprintf("%s does not have its weight and zone: %+v", p.id, m)}
+		}
+		if next := first.View().NextCopies(); next != 0 {
+			return &fault{CopiesRestored, fmt.Sprintf("the change to %d copies has not ended", next)}
+		}
 	}
 	return nil
 }
@@ -228,7 +234,7 @@ func (w *world) missingCopies() *fault {
 		}
 	}
 	for i := range r.Partitions() {
-		if want := min(copies, r.members()); serving[store.Partition(i)] < want {
+		if want := min(r.Copies(), r.members()); serving[store.Partition(i)] < want {
 			return &fault{CopiesRestored, fmt.Sprintf("partition %d has %d copies that serve, of %d", i, serving[store.Partition(i)], want)}
 		}
 	}

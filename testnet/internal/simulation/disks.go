@@ -99,15 +99,6 @@ func (w *world) join(Action) {
 	}
 }
 
-// reweigh restarts a node with another weight, and so another share of the data.
-func (w *world) reweigh(a Action) {
-	if p := w.peer(a.Node); p != nil && p.up() && a.N > 0 {
-		w.stop(p)
-		p.weight = uint32(a.N)
-		w.start(p)
-	}
-}
-
 // startLostEmpty gives up the partitions of which no disk has a complete copy, as an operator would. Unless a disk
 // was lost there must be none, so they then stay unavailable and fail the check.
 func (w *world) startLostEmpty() {

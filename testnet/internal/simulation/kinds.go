@@ -21,6 +21,9 @@ const maxSkew = 300
 // The groups of the kinds that only take the place of other actions: see generator.federate, contend and generator.forReaders.
 const federating, contending, reading = "federation", "transactions", "readers"
 
+// reshaping is such a group too: see reshape.
+const reshaping = "ring"
+
 // kinds lists all kinds of actions by name.
 var kinds = map[string]kind{
 	"put":    {20, "", "durability", nil, (*generator).fresh, (*world).put},
@@ -98,6 +101,9 @@ var kinds = map[string]kind{
 	"leave":   {2, "leaves", "", (*generator).several, func(m *generator, a *Action) { a.Node = m.running() }, (*world).leave},
 	"forget":  {2, "forgetting", "", (*generator).someDown, (*generator).forgotten, (*world).forget},
 	"reweigh": {2, "weights", "weight", nil, (*generator).reweigh, (*world).reweigh},
+
+	"rezone":     {0, reshaping, "zone", nil, nil, (*world).rezone},
+	"set-copies": {0, reshaping, "copies", nil, nil, (*world).setCopies},
 
 	"quiet": {2, "", "seconds", nil, func(m *generator, a *Action) { a.N = 5 + m.rng.IntN(40) }, (*world).quiet},
 	"check": {1, "", "", nil, func(m *generator, _ *Action) { m.down = nil }, (*world).check},

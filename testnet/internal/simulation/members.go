@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"grapevine/store/ring"
 )
@@ -11,7 +12,7 @@ import (
 func (w *world) leave(a Action) {
 	p := w.peer(a.Node)
 	n, _ := p.running()
-	if n == nil || w.others(p) < 2 || !slices.ContainsFunc(w.peers, func(o *peer) bool { return o != p && o.member && !o.gone && !o.leaving }) {
+	if n == nil || w.others(p) < 2 || w.staying(p) == 0 {
 		return
 	}
 	p.leaving = true
@@ -72,6 +73,44 @@ func (w *world) forget(a Action) {
 	w.forgetSeenBirths(p)
 	if err := n.Store().Forget(p.id); err != nil {
 		w.trace.event("  %s is not forgotten: %v", p.id, err)
+	}
+}
+
+// reweigh restarts a node with another weight, and so another share of the data. A weight of 0 is given only if
+// enough nodes remain for all copies.
+func (w *world) reweigh(a Action) {
+	if p := w.peer(a.Node); p != nil && p.up() && (a.N > 0 || w.staying(p) >= copies) {
+		w.stop(p)
+		p.weight = uint32(max(a.N, 0))
+		w.start(p)
+	}
+}
+
+// staying returns the number of other peers that store data and were not told to leave.
+func (w *world) staying(than *peer) (n int) {
+	for _, p := range w.peers {
+		if p != than && p.member && p.weight > 0 && !p.gone && !p.leaving {
+			n++
+		}
+	}
+	return n
+}
+
+// rezone restarts a node in another zone, or in none.
+func (w *world) rezone(a Action) {
+	if p := w.peer(a.Node); p != nil && p.up() {
+		w.stop(p)
+		p.zone = strings.Repeat("z", max(a.N, 0))
+		w.start(p)
+	}
+}
+
+// setCopies changes the number of copies, but not to fewer than at the start.
+func (w *world) setCopies(a Action) {
+	if n, _ := w.peer(a.Node).running(); n != nil {
+		if err := n.Store().SetCopies(max(a.N, copies)); err != nil {
+			w.trace.event("  the copies do not change: %v", err)
+		}
 	}
 }
 

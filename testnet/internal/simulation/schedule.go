@@ -60,7 +60,31 @@ func NewSchedule(seed uint64) Schedule {
 		m.federate(&s)
 	}
 	contend(&s)
+	if seed%2 == 1 {
+		m.reshape(&s)
+	}
 	return s
+}
+
+// reshape has nodes replaced within seconds, and turns some of a schedule's reads into changes of the ring.
+func (m *generator) reshape(s *Schedule) {
+	s.ReplaceAfter = time.Duration(1+m.rng.IntN(10)) * time.Second
+	for i, a := range s.Acts {
+		if a.Kind != "read" {
+			continue
+		}
+		switch m.rng.IntN(12) {
+		case 0:
+			a.Kind, a.N = "rezone", m.rng.IntN(3)
+		case 1:
+			a.Kind, a.N = "set-copies", copies+m.rng.IntN(2)
+		case 2:
+			a.Kind, a.N = "reweigh", 100*m.rng.IntN(2)
+		default:
+			continue
+		}
+		s.Acts[i] = Action{After: a.After, Kind: a.Kind, Node: a.Node, N: a.N}
+	}
 }
 
 // contend turns about a quarter of a schedule's edits into concurrent transactions.
@@ -108,7 +132,7 @@ func (m *generator) delay() time.Duration {
 
 // swarm chooses the kinds of actions: those without a group, and those of about half the groups.
 func (m *generator) swarm() (names []string, weights []int) {
-	chosen := map[string]bool{federating: false, contending: false, reading: false}
+	chosen := map[string]bool{federating: false, contending: false, reading: false, reshaping: false}
 	for _, name := range Kinds() {
 		k := kinds[name]
 		if _, drawn := chosen[k.group]; !drawn {

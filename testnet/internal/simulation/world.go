@@ -85,6 +85,7 @@ type peer struct {
 	skew       atomic.Int64   // of its clock, in nanoseconds
 	paused     atomic.Bool
 	weight     uint32
+	zone       string
 	bootstraps bool // it bootstraps the cluster at its first start
 	member     bool // its disk belongs to a member of the cluster
 	gone       bool // it has left, and its disk was discarded
@@ -205,6 +206,7 @@ func (p *peer) up() bool {
 func (w *world) start(p *peer) {
 	cfg := config.Default("simulated")
 	cfg.PartitionBits, cfg.Copies, cfg.Weight = partitionBits, copies, p.weight
+	cfg.Zone, cfg.ReplaceAfter = p.zone, w.schedule.ReplaceAfter
 	if !p.bootstraps {
 		cfg.Join = []string{"node-1:7402"}
 	}

@@ -10,7 +10,7 @@ import (
 // Polling intervals.
 const (
 	joinRetry        = 200 * time.Millisecond // for a member that has a view
-	leaveRetry       = 250 * time.Millisecond // for others to take over
+	changeRetry      = 250 * time.Millisecond // for others to take over
 	attachmentsRetry = 50 * time.Millisecond  // for Config.Attachments to be ready
 	idleRetry        = time.Minute            // while nothing is pending
 )
@@ -19,10 +19,7 @@ const (
 // one.
 func (mg *Manager) Found(cluster ring.Cluster) error {
 	v := ring.NewView(cluster)
-	v.Set(ring.Member{
-		Node: mg.cfg.Self, Replica: mg.node.Replica(), State: ring.Active,
-		Weight: mg.weight(0), Zone: mg.cfg.Zone, Epoch: 1,
-	})
+	v.Set(mg.entry(ring.Member{Node: mg.cfg.Self}, ring.Active))
 	mg.adopting <- struct{}{}
 	defer func() { <-mg.adopting }()
 	if mg.node.Ring() != nil {
@@ -46,8 +43,8 @@ func (mg *Manager) LearnView() bool {
 	return true
 }
 
-// Run adds this node to the ring as a joining member, makes it active once it has caught up, and
-// carries out Leave. It returns when the Manager's context ends. The store signals caughtUp when
+// Run keeps this node's entry up to date, and completes the changes that are its own to
+// complete. It returns when the Manager's context ends. The store signals caughtUp when
 // partitions have caught up, and changed when the view or its incarnation has changed.
 func (mg *Manager) Run(caughtUp, changed <-chan struct{}) {
 	for {
@@ -83,54 +80,61 @@ func (mg *Manager) askForView() error {
 	return err
 }
 
-// advance makes this node's next state transition in the ring if it is due, and returns when to
-// check again.
+// advance takes the next step that is due, and returns when to check again.
 func (mg *Manager) advance() (again time.Duration, err error) {
 	mg.advancing <- struct{}{}
 	defer func() { <-mg.advancing }()
-	v := mg.View()
+	now := mg.node.Ring()
+	v := now.View()
 	m, ok := v.Member(mg.cfg.Self)
-	replica := mg.node.Replica()
 	switch {
 	case mg.cfg.Edge && (!ok || m.State == ring.Gone):
 		return idleRetry, nil
 	case !ok:
-		m = ring.Member{Node: mg.cfg.Self, State: ring.Joining, Epoch: 1}
-		mg.describe(&m)
+		m = mg.entry(ring.Member{Node: mg.cfg.Self}, ring.Joining)
 	case mg.leaving.begun() && m.State == ring.Gone:
-		return leaveRetry, mg.finishLeaving()
+		return changeRetry, mg.finishLeaving()
 	case m.State == ring.Gone:
 		mg.cfg.Log.Info("this node was forgotten; rejoining")
-		m.State, m.Epoch = ring.Joining, m.Epoch+1
-		mg.describe(&m)
+		m = mg.entry(m, ring.Joining)
 	case m.State == ring.Leaving:
 		mg.leaving.begin()
-		if !mg.successorsReady(v) {
-			return leaveRetry, nil
-		}
-		m.State = ring.Gone
-		mg.cfg.Log.Info("handoff complete: no longer in the ring")
-	case m.Replica != replica || m.Weight != mg.weight(m.Weight) || m.Zone != mg.cfg.Zone:
-		mg.cfg.Log.Info("updating this node's ring entry", "replica", replica, "weight", mg.weight(m.Weight), "zone", mg.cfg.Zone,
-			"old weight", m.Weight, "old zone", m.Zone)
-		m.Epoch++
-		mg.describe(&m)
-	case m.State == ring.Joining && mg.node.CaughtUp():
-		if !mg.cfg.Attachments.Ready(mg.node.Ring()) {
-			return attachmentsRetry, nil
-		}
-		m.State = ring.Active
-		mg.cfg.Log.Info("caught up: active in the ring")
+		return mg.completeChanges(now)
+	case m.Replica != mg.node.Replica():
+		mg.cfg.Log.Info("updating this node's ring entry", "replica", mg.node.Replica())
+		m.Replica, m.Epoch = mg.node.Replica(), m.Epoch+1
+	case m.Target() != mg.role(m):
+		m = mg.withNewRole(m)
 	default:
-		return idleRetry, nil
+		return mg.completeChanges(now)
 	}
 	v.Set(m)
 	return idleRetry, mg.adopt(v)
 }
 
-// describe sets the fields of a ring entry that come from this node.
-func (mg *Manager) describe(m *ring.Member) {
-	m.Replica, m.Weight, m.Zone = mg.node.Replica(), mg.weight(m.Weight), mg.cfg.Zone
+// entry returns this node's entry in a new epoch, with its role in effect.
+func (mg *Manager) entry(old ring.Member, state ring.State) ring.Member {
+	role := mg.role(old)
+	return ring.Member{
+		Node: old.Node, Replica: mg.node.Replica(), State: state,
+		Weight: role.Weight, Zone: role.Zone, Epoch: old.Epoch + 1,
+	}
+}
+
+// withNewRole announces the role that this node should have. A joining node owns nothing yet, so it need not.
+func (mg *Manager) withNewRole(m ring.Member) ring.Member {
+	role := mg.role(m)
+	mg.cfg.Log.Info("updating this node's ring entry", "weight", role.Weight, "zone", role.Zone,
+		"old weight", m.Weight, "old zone", m.Zone)
+	if m.State == ring.Joining || !mg.cfg.AllKnowSteps() {
+		return mg.entry(m, m.State)
+	}
+	return m.Announce(role)
+}
+
+// role returns the role that this node should have.
+func (mg *Manager) role(m ring.Member) ring.Role {
+	return ring.Role{Weight: mg.weight(m.Target().Weight), Zone: mg.cfg.Zone}
 }
 
 // weight returns the weight that this node should have.

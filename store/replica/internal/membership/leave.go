@@ -11,11 +11,12 @@ import (
 	"grapevine/store/ring"
 )
 
-// Errors of Leave, Stay and Forget.
+// Errors of the methods that change the ring.
 var (
 	ErrLastMember    = errors.New("replica: the only active member of a cluster cannot leave it")
 	ErrGone          = errors.New("replica: the node is no longer in the ring")
 	ErrAlive         = errors.New("replica: the node is alive: it can leave by itself")
+	ErrUpgrading     = errors.New("replica: not all nodes support this change of the ring")
 	ErrUnknownMember = errors.New("replica: no such member of the ring")
 )
 
@@ -72,6 +73,7 @@ func (mg *Manager) Leave() error {
 		return ErrLastMember
 	}
 	mg.leaving.begin()
+	m = m.Announce(m.Role()) // cancels a new role
 	m.State = ring.Leaving
 	v.Set(m)
 	return mg.adopt(v)
@@ -114,7 +116,25 @@ func (mg *Manager) Left() <-chan struct{} { return mg.leaving.left }
 // Forget removes a dead member from the ring. Others take over its partitions from the
 // remaining copies. If the member returns, it joins again with its data. Forget returns
 // ErrUnknownMember for an unknown node and ErrAlive for a reachable one.
+//
+// It takes no partition from a node that could serve it meanwhile, so it is complete at once.
 func (mg *Manager) Forget(id p2p.NodeID) error {
+	return mg.changeDead(id, func(m ring.Member) ring.Member {
+		m.State = ring.Gone
+		return m
+	})
+}
+
+// Replace announces a weight of 0 for a dead member, so that others make up its copies. If the member
+// returns, it announces its own weight again. Replace returns the errors of Forget, and ErrUpgrading.
+func (mg *Manager) Replace(id p2p.NodeID) error {
+	if !mg.cfg.AllKnowSteps() {
+		return ErrUpgrading
+	}
+	return mg.changeDead(id, func(m ring.Member) ring.Member { return m.Announce(ring.Role{Zone: m.Zone}) })
+}
+
+func (mg *Manager) changeDead(id p2p.NodeID, change func(ring.Member) ring.Member) error {
 	v := mg.View()
 	if v == nil {
 		return store.ErrUnavailable
@@ -128,38 +148,8 @@ func (mg *Manager) Forget(id p2p.NodeID) error {
 	case m.State == ring.Gone:
 		return nil
 	}
-	m.State = ring.Gone
-	v.Set(m)
+	v.Set(change(m))
 	return mg.adopt(v)
-}
-
-// successorsReady reports whether this node can leave the ring: the nodes that will own its
-// partitions store them already and have caught up. That includes owners that are down, or a write
-// would be left on fewer disks than it was.
-func (mg *Manager) successorsReady(v *ring.View) bool {
-	without := v.Clone()
-	m, _ := without.Member(mg.cfg.Self)
-	m.State = ring.Gone
-	without.Set(m)
-	next := ring.New(without)
-	successors := map[p2p.NodeID][]store.Partition{}
-	now, ownsAny := mg.node.Ring(), false
-	for i := range now.Partitions() {
-		p := store.Partition(i)
-		if !now.Owns(mg.cfg.Self, p) {
-			continue
-		}
-		ownsAny = true
-		for _, o := range next.Owners(p) {
-			successors[o] = append(successors[o], p)
-		}
-	}
-	for successor, ps := range successors {
-		if !mg.node.Alive(successor) || !mg.node.PeerCaughtUp(successor, ps) {
-			return false
-		}
-	}
-	return (len(successors) > 0 || !ownsAny) && mg.cfg.Attachments.HandedOver(next, false)
 }
 
 // finishLeaving closes Left when the owners have everything that is stored here and at

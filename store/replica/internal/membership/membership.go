@@ -1,9 +1,8 @@
 // Package membership manages the members of the ring. A Manager merges and distributes ring views
-// (view.go), takes its own node through the states joining, active, leaving and gone (join.go,
-// leave.go), and removes dead members.
+// (view.go), announces changes (join.go, leave.go), and completes them (change.go).
 //
-// It does not access rows. It asks the store, through Node, whether the data is in place for the
-// next state. "Leaving and forgetting" in store/replica/DESIGN.md describes the rules.
+// It does not access rows. It asks the store, through Node, whether the data is in place for a
+// change. "Changes of the ring" in store/replica/DESIGN.md describes the rules.
 package membership
 
 import (
@@ -33,8 +32,9 @@ type Node interface {
 	Alive(p2p.NodeID) bool
 	// CaughtUp reports whether this node has caught up with every partition that it stores and that is not lost.
 	CaughtUp() bool
-	// PeerCaughtUp asks a peer whether it stores some partitions and has caught up with them.
-	PeerCaughtUp(p2p.NodeID, []store.Partition) bool
+	// PeerIsPrepared asks a peer whether it has caught up with some partitions and, if it is a future owner of one,
+	// whether its Manager IsPrepared.
+	PeerIsPrepared(p2p.NodeID, []store.Partition) bool
 	// FinishWrites waits until the writes that are queued on this node are committed.
 	FinishWrites() error
 	// HandedOver asks all owners whether they have everything that is stored here.
@@ -81,7 +81,9 @@ type Config struct {
 	Members     p2p.Members
 	// Malformed is called for a view that cannot be decoded, and returns the error for the reply.
 	Malformed func(from p2p.NodeID, err error) error
-	Log       *slog.Logger
+	// AllKnowSteps reports whether all nodes can read a view with a new role or number of copies.
+	AllKnowSteps func() bool
+	Log          *slog.Logger
 
 	Weight     uint32
 	AutoWeight func(current uint32) uint32 // replaces Weight, if it is set
@@ -97,6 +99,7 @@ type Manager struct {
 	topic p2p.Topic
 
 	advancing chan struct{} // held while Stay or advance decides on this node's state
+	planned   plans         // guarded by advancing
 
 	adopting chan struct{} // serializes changes of the view; sending acquires it
 	installs *rate.Limiter

@@ -28,13 +28,13 @@ type fakeNode struct {
 	lagging, peersLagging, holdsData, attachmentsLagging atomic.Bool
 }
 
-func (n *fakeNode) Ring() *ring.Ring                                { return n.ring.Load() }
-func (n *fakeNode) Replica() causal.Replica                         { return 1 }
-func (n *fakeNode) Alive(id p2p.NodeID) bool                        { return id == n.id || n.members.Alive(id) }
-func (n *fakeNode) CaughtUp() bool                                  { return !n.lagging.Load() }
-func (n *fakeNode) PeerCaughtUp(p2p.NodeID, []store.Partition) bool { return !n.peersLagging.Load() }
-func (n *fakeNode) FinishWrites() error                             { return nil }
-func (n *fakeNode) HandedOver() bool                                { return !n.holdsData.Load() }
+func (n *fakeNode) Ring() *ring.Ring                                  { return n.ring.Load() }
+func (n *fakeNode) Replica() causal.Replica                           { return 1 }
+func (n *fakeNode) Alive(id p2p.NodeID) bool                          { return id == n.id || n.members.Alive(id) }
+func (n *fakeNode) CaughtUp() bool                                    { return !n.lagging.Load() }
+func (n *fakeNode) PeerIsPrepared(p2p.NodeID, []store.Partition) bool { return !n.peersLagging.Load() }
+func (n *fakeNode) FinishWrites() error                               { return nil }
+func (n *fakeNode) HandedOver() bool                                  { return !n.holdsData.Load() }
 
 func (n *fakeNode) InstallFirst(v *ring.View) error { return n.Install(v) }
 
@@ -70,7 +70,8 @@ func withPair(t *testing.T, edge bool, test func(t *testing.T, net *simnet.Netwo
 			n.Manager, err = Open(ctx, Config{
 				Cluster: AnyCluster{},
 				Self:    id, Node: n, Attachments: fakeAttachments{&n.attachmentsLagging}, Weight: 100, Edge: edge,
-				Transport: host.Transport(), Broadcaster: host.Broadcaster(), Members: host.Members(),
+				AllKnowSteps: func() bool { return true },
+				Transport:    host.Transport(), Broadcaster: host.Broadcaster(), Members: host.Members(),
 				Malformed: func(_ p2p.NodeID, err error) error { return err }, Log: slog.New(slog.DiscardHandler),
 			})
 			if err != nil {
