@@ -29,7 +29,7 @@ const (
 
 	tickInterval    = time.Second
 	compareInterval = 30 * time.Second
-	saveInterval    = time.Hour
+	saveInterval    = time.Minute
 )
 
 // Config configures a Clock. All fields but Saved are required.
@@ -63,6 +63,8 @@ type state struct {
 	trust       trust
 	// outvoted means that most of the peers that last answered have system clocks that agree with the time.
 	outvoted bool
+	// disputed means that it is one node's word against another's: one peer answered, and nothing confirms either.
+	disputed bool
 }
 
 // trust says how well a node knows the time.
@@ -90,6 +92,15 @@ func Start(ctx context.Context, cfg Config) *Clock {
 
 func (c *Clock) isFarFromSaved(origin time.Time) bool {
 	return !c.cfg.Saved.IsZero() && origin.Sub(c.cfg.Saved).Abs() > maxDowntime
+}
+
+// precedesSaved reports whether a time is earlier than one at which the node has already run.
+func (c *Clock) precedesSaved(t time.Time) bool { return c.cfg.Saved.Sub(t) > MaxSkew }
+
+// mustKeepSaved reports whether the saved time is evidence against the present one, which the next start needs too.
+func (c *Clock) mustKeepSaved() bool {
+	s := c.state.Load()
+	return s.trust == doubted || s.trust != confirmed && c.precedesSaved(c.Now()) && !c.isFarFromSaved(s.origin)
 }
 
 func (c *Clock) uptime() time.Duration { return time.Since(c.started) }
@@ -126,6 +137,13 @@ func (s *state) isOff() bool { return s.offset().Abs() > MaxSkew }
 func (c *Clock) Problem() *apitypes.HealthProblem {
 	const fix = "correct the system clock, and keep it synchronized, for example with chrony"
 	switch s := c.state.Load(); {
+	case s.isOff() && s.outvoted && s.disputed:
+		return &apitypes.HealthProblem{
+			What: fmt.Sprintf("the node's clock is %s the other node's, and either may be wrong", describe(s.offset())),
+			Do:   "check both machines, and " + fix + "; the node then serves again by itself",
+
+			Severity: apitypes.HealthFailing,
+		}
 	case s.isOff() && s.outvoted:
 		return &apitypes.HealthProblem{
 			What: fmt.Sprintf("the node's clock is %s the clocks of most other nodes", describe(s.offset())),
@@ -183,7 +201,7 @@ func (c *Clock) Run(ctx context.Context, nodes func() int) {
 			reported = p.Do
 			c.cfg.Log.Warn(p.What, "do", p.Do)
 		}
-		if !c.IsDoubted() && (announce || c.uptime() >= saveAt) {
+		if !c.mustKeepSaved() && (announce || c.uptime() >= saveAt) {
 			saveAt = c.uptime() + saveInterval
 			if err := c.cfg.Save(c.Now()); err != nil {
 				c.cfg.Log.Warn("could not save the time", "error", err)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"log/slog"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -76,6 +77,30 @@ func TestTheWrongClockMayBeTheFirstToStart(t *testing.T) {
 		all[1].expect(t, 0, "")
 		time.Sleep(3 * time.Second)
 		all[0].expect(t, 0, apitypes.HealthFailing)
+	})
+}
+
+func TestOfTwoNodesTheOneWhoseClockWentBackIsWrong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, all := cluster(t, -2*time.Hour, 0)
+		all[1].expect(t, 0, "") // from its start
+		time.Sleep(3 * time.Second)
+		all[0].expect(t, 0, apitypes.HealthFailing)
+		all[1].expect(t, 0, "")
+	})
+}
+
+func TestTwoNodesBlameNeitherClockAndFollowThemOnceTheyAgree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, all := cluster(t, 2*time.Hour, 0)
+		time.Sleep(time.Minute)
+		if p := all[1].Problem(); p == nil || !strings.Contains(p.What, "either may be wrong") {
+			t.Errorf("the problem is %+v", p)
+		}
+		all[0].skew.Store(0)
+		time.Sleep(3 * time.Second)
+		all[0].expect(t, 0, "")
+		all[1].expect(t, 0, "")
 	})
 }
 

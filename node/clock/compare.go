@@ -28,6 +28,8 @@ type reading struct {
 	Trust  trust         `cbor:"3,keyasint"`
 	Uptime time.Duration `cbor:"4,keyasint"`
 	IsOff  bool          `cbor:"5,keyasint"` // its system clock is wrong, or has jumped
+	// WentBack means that it started at an earlier time than it had saved.
+	WentBack bool `cbor:"6,keyasint,omitempty"`
 }
 
 func (s *state) vote(uptime time.Duration) time.Time {
@@ -45,7 +47,10 @@ func (c *Clock) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte,
 		}
 	}
 	s, up := c.state.Load(), c.uptime()
-	return cbor.Marshal(reading{s.origin.Add(up).UnixMicro(), s.vote(up).Add(up).UnixMicro(), s.trust, up, c.cfg.System().Sub(c.Now()).Abs() > MaxSkew})
+	return cbor.Marshal(reading{
+		Time: s.origin.Add(up).UnixMicro(), Vote: s.vote(up).Add(up).UnixMicro(), Trust: s.trust, Uptime: up,
+		IsOff: c.cfg.System().Sub(c.Now()).Abs() > MaxSkew, WentBack: c.precedesSaved(s.origin),
+	})
 }
 
 // interval bounds what a clock showed when this node started. It is as wide as the round trip that measured it.
@@ -71,10 +76,17 @@ type sample struct {
 	trust      trust
 	older      time.Duration // by how much it started before this node
 	isOff      bool
+	wentBack   bool
 }
 
-// rank orders nodes by whose time the others follow: the most trusted, and then the oldest.
+// rank orders nodes by whose time the others follow: the most trusted, those that did not go back, and then the oldest.
 func rank(a, b sample) int {
+	if a.trust == b.trust && a.wentBack != b.wentBack {
+		if a.wentBack {
+			return 1
+		}
+		return -1
+	}
 	return cmp.Or(cmp.Compare(b.trust, a.trust), int((b.older-a.older)/askTimeout), cmp.Compare(a.node, b.node))
 }
 
@@ -111,7 +123,7 @@ func (c *Clock) ask(ctx context.Context, nodes []p2p.NodeID, announce bool) []sa
 				return interval{time.UnixMicro(at).Add(-received), time.UnixMicro(at + 1).Add(-sent)}
 			}
 			if r := (reading{}); err == nil && cbor.Unmarshal(reply, &r) == nil {
-				all[i] = sample{node, bounds(r.Time), bounds(r.Vote), r.Trust, r.Uptime - received, r.IsOff}
+				all[i] = sample{node, bounds(r.Time), bounds(r.Vote), r.Trust, r.Uptime - received, r.IsOff, r.WentBack}
 			}
 		})
 	}
@@ -125,12 +137,24 @@ func (c *Clock) compare(ctx context.Context, nodes int, announce bool) (changed 
 	voters := c.voters()
 	peers := c.ask(ctx, voters, announce)
 	s, up := *c.state.Load(), c.uptime()
+	isUnanimous := len(peers) > 0 && agreeing(peers, s.system) == len(peers)
+	if isUnanimous {
+		s.ignoreUntil = 0 // a jump to the time of all others is a correction
+	}
 	all := peers
 	if self := c.cfg.Transport.Self(); slices.Contains(voters, self) {
-		all = append(all, sample{node: self, time: interval{s.origin, s.origin}, vote: interval{s.vote(up), s.vote(up)}, trust: s.trust})
+		all = append(all, sample{
+			node: self, time: interval{s.origin, s.origin}, vote: interval{s.vote(up), s.vote(up)},
+			trust: s.trust, wentBack: c.precedesSaved(s.origin),
+		})
 	}
 	majority := min(max(nodes, len(voters)), maxVoters)/2 + 1
-	origin := s.corrected(all, majority)
+	isConfirmed := slices.ContainsFunc(all, func(of sample) bool { return of.trust == confirmed })
+	quorum := majority
+	if isUnanimous && !isConfirmed && s.isOff() { // a time that no majority has confirmed yields to clocks that agree
+		quorum = min(majority, len(all))
+	}
+	origin := s.corrected(all, quorum)
 	back := s.origin.Sub(origin)
 	if back.Abs() <= MaxSkew && (s.trust == confirmed || len(peers) == 0) {
 		s.slewUntil = max(s.slewUntil, up) + 2*back
@@ -139,6 +163,7 @@ func (c *Clock) compare(ctx context.Context, nodes int, announce bool) (changed 
 	}
 	sound := slices.DeleteFunc(slices.Clone(peers), func(p sample) bool { return p.isOff })
 	s.origin, s.outvoted = origin, 2*agreeing(sound, origin) > len(peers)
+	s.disputed = len(peers) == 1 && !isConfirmed && !c.precedesSaved(s.system)
 	switch {
 	case agreeing(all, origin) >= max(majority, 2):
 		s.trust = confirmed

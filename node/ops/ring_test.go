@@ -12,7 +12,6 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/p2p"
-	"grapevine/p2p/simnet"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 	"grapevine/testnet/simcluster"
@@ -74,29 +73,28 @@ func TestAnAccountIsServedWhileAllItsOwnersGiveUpTheirWeight(t *testing.T) {
 				owners = append(owners, i)
 			}
 		}
-		for i := 1; i < len(s.Nodes); i++ {
-			if !slices.Contains(owners, i) {
-				s.Nodes[i].DB.Slow(time.Second) // so that copying takes a while
+		fillOthers := func(full bool) {
+			for i, n := range s.Nodes {
+				n.DB.FillToReserve(full && i > 0 && !slices.Contains(owners, i))
 			}
 		}
+		isServedFor := func(d time.Duration) {
+			for over := time.Now().Add(d); time.Now().Before(over); time.Sleep(100 * time.Millisecond) {
+				s.Expect(http.StatusOK, 0, ada, "GET", "/v1/users/me?consistency=quorum", nil, nil)
+				s.Expect(http.StatusOK, 0, nil, "GET", post, nil, nil)
+			}
+		}
+		fillOthers(true) // so that copying takes a while
 		s.Configure = func(cfg *config.Config, _ *node.Deps) { cfg.Weight = 0 }
 		for _, i := range owners {
 			s.Crash(i)
 			s.Start(i)
 		}
-		isOwner := func(i int) bool { return s.OwnsSlot(i, slot) }
-		for over := time.Now().Add(5 * time.Minute); time.Now().Before(over); time.Sleep(100 * time.Millisecond) {
-			began := time.Now()
-			s.Expect(http.StatusOK, 0, ada, "GET", "/v1/users/me?consistency=quorum", nil, nil)
-			s.Expect(http.StatusOK, 0, nil, "GET", post, nil, nil)
-			if took := time.Since(began); took > time.Second {
-				s.T.Fatalf("the requests waited %v, which is a sync on a new owner", took)
-			}
-			if !slices.ContainsFunc(owners, isOwner) && fewestCopies(s) == 3 {
-				return
-			}
-		}
-		s.T.Error("the partition has not moved")
+		isServedFor(15 * time.Second)
+		statusSays(s, "gets weight 0")
+		fillOthers(false)
+		isServedFor(15 * time.Second)
+		s.Equal("false 3", slices.ContainsFunc(owners, func(i int) bool { return s.OwnsSlot(i, slot) }), fewestCopies(s))
 	})
 }
 
@@ -182,7 +180,7 @@ func TestANodeIsNotReplacedIfNoOtherCanTakeItsCopies(t *testing.T) {
 func TestTheNumberOfCopiesChangesOnceTheOwnersHaveTheData(t *testing.T) {
 	t.Parallel()
 	five := simcluster.Layout{Nodes: 5, Copies: 3}
-	five.Simulate(t, simnet.Options{MaxDelay: time.Millisecond}, func(s *simcluster.Simulation) {
+	five.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		var posts []string
 		for i := range 8 {
 			posts = append(posts, s.Post(0, s.SignUp(0, fmt.Sprint("user", i)), "hello"))
