@@ -197,7 +197,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return fmt.Errorf("users: %w", err)
 	}
 	n.sweep(accounts.EncryptFactors())
-	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache, ReachesAll: n.store.ReachesAll})
+	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache})
 	var postService *posts.Service // it asks federation for remote accounts, which in turn stores posts
 	var moderators *moderation.Service
 	servers := n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })

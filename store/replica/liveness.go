@@ -28,11 +28,11 @@ const steadyAfter = 10 * time.Second
 // Steady reports whether all members are reachable, and neither reachability nor the ring has
 // changed within steadyAfter.
 func (s *Store) Steady() bool {
-	return time.Since(s.started)-time.Duration(s.topologyChanged.Load()) >= steadyAfter && s.ReachesAll()
+	return time.Since(s.started)-time.Duration(s.topologyChanged.Load()) >= steadyAfter && s.reachesAll()
 }
 
-// ReachesAll reports whether all members are reachable.
-func (s *Store) ReachesAll() bool {
+// reachesAll reports whether all members are reachable.
+func (s *Store) reachesAll() bool {
 	place := s.placement.Load()
 	return place != nil && !slices.ContainsFunc(place.ring.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && !s.alive(m.Node) })
 }
@@ -43,7 +43,7 @@ func (s *Store) StableFor() time.Duration {
 }
 
 // FailureIsFresh reports whether the failure that a read has met was just noticed, or is not noticed yet.
-func (s *Store) FailureIsFresh() bool { return s.StableFor() < retryTime || s.ReachesAll() }
+func (s *Store) FailureIsFresh() bool { return s.StableFor() < retryTime || s.reachesAll() }
 
 // outages remembers when peers that have returned were unreachable, by the monotonic clock.
 type outages struct {

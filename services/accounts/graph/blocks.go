@@ -2,7 +2,6 @@ package graph
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"grapevine/services/platform/consistency"
@@ -21,9 +20,6 @@ func (s *Service) Block(ctx context.Context, who social.Identity, ref, other str
 		return err
 	}
 	err = txn.Run(ctx, who.User, func(tx context.Context) error { return s.writeBlock(tx, who.User, id) })
-	if errors.Is(err, store.ErrExists) {
-		return nil
-	}
 	if err == nil {
 		// Write a new version of the row, so that a concurrent Unblock does not remove it. This must follow
 		// the block: an Unblock that sees this version and not the block would leave the block without it.
@@ -32,7 +28,7 @@ func (s *Service) Block(ctx context.Context, who social.Identity, ref, other str
 	return err
 }
 
-// writeBlock writes a block with all that it ends. The error is store.ErrExists if nothing changes.
+// writeBlock writes a block with all that it ends.
 func (s *Service) writeBlock(tx context.Context, user, id string) error {
 	ms, err := s.endings(tx, user, id, schema.EndsAll,
 		[]store.Key{schema.Following(user, id), schema.Agreed(user, id), schema.Follower(user, id), schema.Asked(user, id), schema.Applied(user, id), schema.Applicant(user, id)},
@@ -45,11 +41,11 @@ func (s *Service) writeBlock(tx context.Context, user, id string) error {
 		return err
 	}
 	ms = append(ms, forgotten...)
-	block := store.Mutation{Key: schema.Block(user, id), Op: store.Put}
 	if len(ms) == 0 {
-		block.If = s.unlessRepeated()
+		_, err = s.affirm(tx, schema.Block(user, id))
+		return err
 	}
-	return s.change(tx, append(ms, block)...)
+	return s.change(tx, append(ms, store.Mutation{Key: schema.Block(user, id), Op: store.Put})...)
 }
 
 // reverseTimeout is how long a block waits for its reverse index row to be written.

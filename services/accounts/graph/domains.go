@@ -2,7 +2,6 @@ package graph
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -124,10 +123,7 @@ func (s *Service) BlockDomain(ctx context.Context, who social.Identity, ref, dom
 			}
 			return social.Errorf(social.Conflict, "you block %d domains, which is the limit; unblock one first", count)
 		}
-		err = s.change(tx, store.Mutation{Key: key, Op: store.Put, If: s.unlessRepeated()}, schema.FederationJob{Actor: who.User, Kind: schema.EndFollows}.Put())
-		if errors.Is(err, store.ErrExists) {
-			return nil
-		}
+		_, err = s.affirm(tx, key, schema.FederationJob{Actor: who.User, Kind: schema.EndFollows}.Put())
 		return err
 	})
 }

@@ -14,7 +14,6 @@ package graph
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -45,8 +44,6 @@ type Config struct {
 	Now func() time.Time
 	// Cache holds readers' blocks, mutes and follows, and counts. If nil, nothing is cached.
 	Cache *memo.Cache
-	// ReachesAll reports whether all nodes are reachable. Nil means always.
-	ReachesAll func() bool
 }
 
 // Service implements the operations on relations. It is safe for concurrent use.
@@ -59,8 +56,6 @@ type Service struct {
 	followed *memo.Memo[followed]
 	counts   *memo.Memo[social.RelationCounts]
 	domains  *memo.Memo[domainSet]
-
-	reachesAll func() bool // may be nil
 }
 
 // New returns a Service.
@@ -68,7 +63,7 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache, reachesAll: cfg.ReachesAll}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache}
 	s.hidden = memo.New(cfg.Cache, memo.Func[hiddenSet]{Name: "blocks", Compute: memo.Each(s.readHidden), Size: hiddenSet.size})
 	s.domains = memo.New(cfg.Cache, memo.Func[domainSet]{Name: "domain_blocks", Compute: memo.Each(s.readDomains), Size: domainSet.size})
 	s.followed = memo.New(cfg.Cache, memo.Func[followed]{Name: "follows", Compute: memo.Each(s.readFollowed), Size: followed.size})
@@ -130,11 +125,9 @@ func (s *Service) follow(ctx context.Context, user, other string) (isNew bool, _
 	return isNew && !applied.Exists(), err
 }
 
-// agree writes k, a follow or an agreement to be friends, together with further mutations. If the
-// row exists, they are written only while the other account is ending the relation: an ending
-// removes older rows, and the new one must outlast it.
+// agree writes k, a follow or an agreement to be friends, together with further mutations. An existing row
+// is replaced while the other account is ending the relation, and otherwise only affirmed.
 func (s *Service) agree(ctx context.Context, other string, k store.Key, exists bool, further ...store.Mutation) (written bool, _ error) {
-	put := store.Mutation{Key: k, Op: store.Put, If: store.IfAbsent}
 	if exists {
 		user, _, _ := schema.Split(k)
 		ending, err := s.ending(ctx, other, user)
@@ -142,15 +135,10 @@ func (s *Service) agree(ctx context.Context, other string, k store.Key, exists b
 			return false, err
 		}
 		if ending {
-			put.If = store.Always
+			return true, s.change(ctx, append(further, store.Mutation{Key: k, Op: store.Put})...)
 		}
 	}
-	// Sent even if it changes nothing, so that the reply states the number of copies.
-	err := s.change(ctx, append(further, put)...)
-	if errors.Is(err, store.ErrExists) {
-		return false, nil
-	}
-	return err == nil, err
+	return s.affirm(ctx, k, further...)
 }
 
 // Unfollow removes the follow or follow request from the authenticated user, whom the ref follower
@@ -170,13 +158,11 @@ func (s *Service) Unfollow(ctx context.Context, who social.Identity, follower, f
 	return s.change(ctx, ms...)
 }
 
-// unlessRepeated is the condition for a block or mute, with which a repeat keeps its time. There is none while a node is
-// unreachable: that node may have an earlier removal, which only a new version of the row survives.
-func (s *Service) unlessRepeated() store.Condition {
-	if s.reachesAll != nil && !s.reachesAll() {
-		return store.Always
+func (s *Service) affirm(ctx context.Context, k store.Key, further ...store.Mutation) (isNew bool, err error) {
+	if isNew, err = txn.Affirm(ctx, s.rows, store.Mutation{Key: k}, further...); err != nil {
+		return false, fmt.Errorf("write relation %s: %w", k.Sort, err)
 	}
-	return store.IfAbsent
+	return isNew, nil
 }
 
 func (s *Service) change(ctx context.Context, ms ...store.Mutation) error {

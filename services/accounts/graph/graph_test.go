@@ -96,7 +96,7 @@ func wantKind(t *testing.T, what string, err error, kind social.Kind) {
 	}
 }
 
-func TestFollowingTwiceIsOneWrite(t *testing.T) {
+func TestRepeatedFollowsAreOneFollowOfBoundedSize(t *testing.T) {
 	t.Parallel()
 	f := newFixture(2)
 	a, b := f.ids[0], f.ids[1]
@@ -105,8 +105,8 @@ func TestFollowingTwiceIsOneWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, writes := f.rows.Counts(); writes != 1 {
-		t.Errorf("%d writes", writes)
+	if row, err := f.rows.Get(t.Context(), schema.Following(a, b)); err != nil || len(row.Births) != 2 {
+		t.Errorf("births %v, error %v", row.Births, err)
 	}
 	if got := all(t, f.Following, a, 10); !slices.Equal(got, []string{b}) {
 		t.Errorf("following %v", got)

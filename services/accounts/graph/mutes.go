@@ -2,7 +2,6 @@ package graph
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"grapevine/crdt/causal"
@@ -42,8 +41,7 @@ func (s *Service) MuteWith(ctx context.Context, who social.Identity, ref, other 
 
 // muteFully writes a mute without options. If there is one already, it keeps its time.
 func (s *Service) muteFully(ctx context.Context, mute store.Mutation) error {
-	err := s.change(ctx, store.Mutation{Key: mute.Key, Op: store.Put, If: s.unlessRepeated()})
-	if !errors.Is(err, store.ErrExists) {
+	if isNew, err := s.affirm(ctx, mute.Key); isNew || err != nil {
 		return err
 	}
 	rows, err := txn.Get(ctx, s.rows, mute.Key)

@@ -2,12 +2,12 @@ package posts
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -25,13 +25,12 @@ func (s *Service) Like(ctx context.Context, who social.Identity, id string) erro
 	return s.markOnce(ctx, schema.Liked(who.User, p.ID))
 }
 
-// markOnce creates a row unless it exists, so that repeating a request keeps the time of the first.
+// markOnce creates a row. Repeating a request keeps the time of the first.
 func (s *Service) markOnce(ctx context.Context, k store.Key, fields ...store.FieldValue) error {
-	err := s.mark(ctx, store.Mutation{Key: k, Op: store.Put, If: store.IfAbsent, Fields: fields})
-	if errors.Is(err, store.ErrExists) {
-		return nil
+	if _, err := txn.Affirm(ctx, s.rows, store.Mutation{Key: k, Fields: fields}); err != nil {
+		return fmt.Errorf("mark a post: %w", err)
 	}
-	return err
+	return nil
 }
 
 // Unlike removes a like. If who may no longer see the post, the like is removed as well,

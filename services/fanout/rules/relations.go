@@ -261,8 +261,10 @@ func (d *derivation) ended(ctx context.Context, action store.Key, row crdt.Row) 
 		if err != nil {
 			return err
 		}
-		if source.Exists() && source.Time() < row.Time() {
-			if err := d.add(ctx, present(k, false)); err != nil {
+		// A later birth must not save an earlier one, which may have been approved.
+		older := slices.DeleteFunc(slices.Clone(source.Births), func(b crdt.Birth) bool { return b.Time >= row.Time() })
+		if len(older) > 0 {
+			if err := d.add(ctx, store.Mutation{Key: k, Op: store.Remove, Ends: dots(older)}); err != nil {
 				return err
 			}
 		}

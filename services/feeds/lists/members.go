@@ -114,12 +114,10 @@ func (s *Service) Add(ctx context.Context, who social.Identity, id, ref string) 
 		if err != nil {
 			return err
 		}
-		// Write even if nothing changes, so that the reply can say how many copies there are.
-		err = s.write(tx, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent})
-		if errors.Is(err, store.ErrExists) {
-			return nil
+		if _, err := txn.Affirm(tx, s.cfg.Rows, store.Mutation{Key: key}); err != nil {
+			return fmt.Errorf("add to list %s: %w", id, err)
 		}
-		return err
+		return nil
 	})
 }
 
