@@ -219,8 +219,14 @@ func (in inbound) applyUndo(ctx context.Context) error {
 	if err := in.write(ctx, store.Mutation{Key: key, Op: store.Put, Value: schema.Document(mark)}); err != nil {
 		return err
 	}
-	return in.revert(ctx, in.object, at)
+	if err := in.revert(ctx, in.object, at); err != nil || in.cfg.Steady() || !hasIdentity(in.object) {
+		return err
+	}
+	return missing{errMayBeElsewhere}
 }
+
+// errMayBeElsewhere repeats an Undo. Each side of a split can have a majority of the owners, if it has changed the ring.
+var errMayBeElsewhere = errors.New("unreachable nodes may have applied the activity that is undone")
 
 // revert ends what an activity has begun, unless the actor has repeated it since. at is the date of the Undo, if any.
 func (in inbound) revert(ctx context.Context, a *activitypub.Object, at time.Time) error {
