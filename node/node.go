@@ -266,11 +266,13 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	trending, counter := n.startTrends(metrics, postService)
 	n.startRestoring(accounts, relations)
 	n.takeActivities()
-	restorer := n.backups(restoredSecrets{n.keeper, accounts, n.federation, pushes})
+	encrypted := restoredSecrets{n.keeper, accounts, n.federation, pushes}
+	restorer := n.backups(encrypted)
 	if err := n.startBackups(metrics, restorer); err != nil {
 		return err
 	}
-	n.startOperator(metrics, accounts, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
+	indexed := func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) }
+	n.startOperator(metrics, accounts, postService, encrypted, indexed)
 	conversationService := conversations.New(n.store, postService, accounts, n.store.Watermarks())
 	insightService, census := n.startInsights()
 	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Secrets: n.secrets, Now: n.deps.Now})
@@ -398,7 +400,10 @@ func (n *Node) autoWeight() func(uint32) uint32 {
 }
 
 // startOperator starts serving operators, and other nodes that query this one on their behalf.
-func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Service, postService *posts.Service, indexed func(store.Partition) bool) {
+func (n *Node) startOperator(
+	metrics *prometheus.Registry, accounts *users.Service, postService *posts.Service,
+	encrypted operator.Secrets, indexed func(store.Partition) bool,
+) {
 	members := roster.Open(roster.Config{Transport: n.deps.Transport, Members: n.deps.Members, Strangers: n.network.Strangers, File: n.deps.RosterFile, Log: n.log})
 	if n.deps.RosterFile != "" {
 		n.parts.add("the list of members", n.onceServing(members.Run))
@@ -415,7 +420,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
 		Founding:  n.deps.Founding, SystemClock: n.systemClock, ClockProblem: n.clock.Problem,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
-		AllKnowSteps: n.allKnowSteps, BlockBytes: n.blocks.Bytes,
+		AllKnowSteps: n.allKnowSteps, BlockBytes: n.blocks.Bytes, Rows: n.store, Secrets: encrypted,
 	})
 	if after := n.cfg.ReplaceAfter; after > 0 {
 		n.parts.add("replacing nodes", n.onceServing(func(ctx context.Context) { n.operator.ReplaceDown(ctx, after) }))

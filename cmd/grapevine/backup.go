@@ -266,6 +266,7 @@ type restoreVerb struct {
 	Force bool   `xor:"whole" help:"Restore into a cluster that is not empty, to continue an interrupted restore. This brings back data deleted since the backup."`
 
 	Files    bool   `env:"-" xor:"whole" help:"Restore only the contents of the files that status reports as lost, into a cluster in use."`
+	Lost     bool   `env:"-" xor:"whole" help:"Restore only the partitions that status reports as lost, into a cluster in use."`
 	Account  string `env:"-" xor:"whole" placeholder:"NAME" help:"Restore only this deleted or damaged account, into a cluster in use. Its name at the time of the backup, or its ID."`
 	Username string `env:"-" placeholder:"NAME" help:"With --account: a new name for a deleted account whose name has been taken."`
 
@@ -280,6 +281,7 @@ func (restoreVerb) Help() string {
   grapevine node --data new --secret-file old-secret
   grapevine restore monday.gvb --data new
   grapevine restore --account ada monday.gvb --data a
+  grapevine restore --lost monday.gvb --data a
 
 With the old cluster's secret, users stay logged in. If that secret was rotated after the backup,
 rotate it again. If a restore is interrupted, run it again with --force.
@@ -327,6 +329,9 @@ func (v *restoreVerb) Run(c *console) error {
 	f.SkipDamagedBlocks = v.SkipDamagedFiles
 	if v.Account != "" {
 		return v.restoreAccount(c, api, f)
+	}
+	if v.Lost {
+		return v.restoreLost(c, api, f)
 	}
 	if v.Files {
 		return v.restoreFiles(c, api, f)

@@ -169,6 +169,7 @@ var rules = map[string]rule{
 	"cancel-leave": {}, "confirm-cluster": {}, "renew-certificate": {},
 
 	"get-status": {aggregates: true}, "get-links": {}, "get-overview": {}, "get-history": {}, "list-events": {}, "get-insights": {}, "export-partition": {}, "repair": {}, "backup": {}, "restore": {body: "x"}, "leave": {}, "forget": {},
+	"restore-lost":         {body: `{"step":"begin","cluster":"x","taken":"2020-01-01T00:00:00Z"}`},
 	"change-ring":          {},
 	"start-empty":          {},
 	"get-cluster-settings": {}, "change-cluster-settings": {}, "create-join-token": {}, "list-backups": {}, "list-lost-files": {},

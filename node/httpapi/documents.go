@@ -46,6 +46,9 @@ func bodyLimit(path string) int64 {
 	if path == termsPath || path == privacyPolicyPath {
 		return maxDocumentBody
 	}
+	if path == restoreLostPath {
+		return maxRestoreLostBody
+	}
 	if path == restoreAccountPath {
 		return maxRestoreAccountBody
 	}

@@ -410,6 +410,9 @@ func (f fakeCluster) Revoke(ctx context.Context, node string, acceptLoss bool) (
 func (f fakeCluster) ChangeRing(ctx context.Context, _ client.RingPatch) (client.Ring, error) {
 	return f.Ring(ctx), f.do(ctx, social.Identity{}, social.PageRequest{})
 }
+func (f fakeCluster) RestoreLost(ctx context.Context, _ client.LostRestore) (client.RestoredLoss, error) {
+	return client.RestoredLoss{}, f.do(ctx, social.Identity{}, social.PageRequest{})
+}
 func (f fakeCluster) StartEmpty(ctx context.Context) (client.Loss, error) {
 	return client.Loss{Partitions: []int{}, ToDo: []string{}}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -18,9 +19,12 @@ type Restoring interface {
 
 const (
 	restoreAccountPath = restorePath + "/account"
+	restoreLostPath    = restorePath + "/lost"
 	overduePath        = "/v1/cluster/overdue"
 	// maxRestoreAccountBody fits a batch of rows that ends with one of the largest size, in base64.
 	maxRestoreAccountBody = 1 << 20
+	// maxRestoreLostBody fits a block of the largest size, in base64.
+	maxRestoreLostBody = 2 << 20
 )
 
 func (a *api) restoringRoutes() {
@@ -32,6 +36,15 @@ func (a *api) restoringRoutes() {
 			"or a node is down or not upgraded. 503 while a deletion is still being cleaned up. The body can have up to 1 MiB.",
 	}, func(ctx context.Context, in *struct{ Body social.AccountRestore }) (*bodyReply[social.RestoredAccount], error) {
 		return with(a.Restoring.RestoreAccount(ctx, in.Body))
+	})
+	register(a, operator, huma.Operation{
+		OperationID: "restore-lost", Method: http.MethodPost, Path: restoreLostPath, Tags: tags,
+		Summary: "Perform a step of restoring the lost partitions from a backup",
+		Description: "`grapevine restore --lost` sends all steps, to one node. The partitions are served after the last. " +
+			"409 while a member does not answer, or if a partition is no longer lost. The body can have up to 2 MiB.",
+		Errors: []int{http.StatusConflict},
+	}, func(ctx context.Context, in *struct{ Body apitypes.LostRestore }) (*bodyReply[apitypes.RestoredLoss], error) {
+		return with(a.Cluster.RestoreLost(ctx, in.Body))
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "list-overdue", Method: http.MethodGet, Path: overduePath, Tags: tags,

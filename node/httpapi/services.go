@@ -205,6 +205,8 @@ type Cluster interface {
 	Revoke(ctx context.Context, node string, acceptLoss bool) (apitypes.Departure, error)
 	// StartEmpty serves the lost partitions again, without their data.
 	StartEmpty(ctx context.Context) (apitypes.Loss, error)
+	// RestoreLost performs a step of restoring the lost partitions from a backup.
+	RestoreLost(ctx context.Context, in apitypes.LostRestore) (apitypes.RestoredLoss, error)
 	// Repair starts a round of anti-entropy with all peers.
 	Repair(ctx context.Context) error
 }

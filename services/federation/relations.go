@@ -247,10 +247,9 @@ func (in inbound) undone(ctx context.Context, a *activitypub.Object, at time.Tim
 			return r, false, err
 		}
 	}
-	switch isSame := sameObject(r, describe(a)); {
-	case isSame && r.Overtaken:
-		return r, false, nil
-	case !isSame || r.Target == "":
+	isSame := sameObject(r, describe(a))
+	wasOvertaken := isSame && r.Overtaken
+	if !isSame || r.Target == "" {
 		if r, err = in.targetOf(ctx, a); err != nil {
 			return r, false, unlessRefused(err)
 		}
@@ -259,7 +258,11 @@ func (in inbound) undone(ctx context.Context, a *activitypub.Object, at time.Tim
 		return r, false, nil
 	}
 	latest, _, err := in.received(ctx, r.LatestKey(in.actor.ID))
-	return r, (r.ID == "" || latest.ID == "" || latest.ID == r.ID) && !precedes(at, latest.Published), err
+	isCurrent = r.ID == "" || latest.ID == "" || latest.ID == r.ID
+	if wasOvertaken { // so it began nothing, unless the other side of a split applied it
+		isCurrent = latest.ID == a.ID
+	}
+	return r, isCurrent && !precedes(at, latest.Published), err
 }
 
 // targetOf returns the type and target of an activity that is not remembered.

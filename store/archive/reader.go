@@ -8,6 +8,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/zeebo/xxh3"
 
+	"grapevine/crdt/causal"
 	"grapevine/store"
 )
 
@@ -18,7 +19,7 @@ type Reader struct {
 	part    partitionReader
 	within  bool // inside a partition
 	read    Summary
-	seen    map[store.Partition]bool
+	seen    map[store.Partition]*causal.Vector
 	digest  *xxh3.Hasher
 
 	stored   *Stored // the source of shared blocks, or nil
@@ -45,7 +46,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 	}
 	a := &Reader{
 		in: &frames{r: in, at: int64(len(magic))}, decoder: decoder,
-		part: partitionReader{decoder: decoder}, seen: map[store.Partition]bool{}, digest: xxh3.New(),
+		part: partitionReader{decoder: decoder}, seen: map[store.Partition]*causal.Vector{}, digest: xxh3.New(),
 	}
 	a.stored = storedOf(r)
 	if err := a.header(); err != nil {
@@ -80,6 +81,9 @@ func (a *Reader) Close() { a.decoder.Close() }
 
 // Header returns the archive's header.
 func (a *Reader) Header() Header { return a.read.Header }
+
+// Vector returns the writes that the rows of a partition reflect, or nil if the Reader has not met the partition.
+func (a *Reader) Vector(p store.Partition) *causal.Vector { return a.seen[p] }
 
 // SkipContent makes Next return only blocks of rows. Shared blocks are then not read at all.
 func (a *Reader) SkipContent() { a.onlyRows = true }
@@ -151,10 +155,10 @@ func (a *Reader) enter(f frame) error {
 	if err := a.part.begin(f); err != nil {
 		return err
 	}
-	if int(f.partition) >= a.read.Header.Partitions() || a.seen[f.partition] {
+	if int(f.partition) >= a.read.Header.Partitions() || a.seen[f.partition] != nil {
 		return damagedf("partition %d is duplicated or out of range", f.partition)
 	}
-	a.seen[f.partition], a.within = true, true
+	a.seen[f.partition], a.within = a.part.head.Vector, true
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
@@ -67,20 +68,45 @@ func (s *Store) CompleteCopies(ctx context.Context) (holders [][]p2p.NodeID, sil
 // StartEmpty declares this node's copies of lost partitions complete, whether or not it owns them. The owners then
 // catch up with those copies, and serve. The caller must have checked that no member has a complete copy.
 //
-// first are puts in those partitions. No reader sees a partition without them.
+// first are writes to those partitions. No reader sees a partition without them.
 func (s *Store) StartEmpty(ctx context.Context, lost []store.Partition, first []store.Mutation) error {
+	from := map[store.Partition]*causal.Vector{}
+	for _, p := range lost {
+		from[p] = causal.NewVector()
+	}
+	return s.StartFrom(ctx, from, first)
+}
+
+// StartFrom is like StartEmpty, for copies that have the staged rows of a backup with these vectors.
+func (s *Store) StartFrom(ctx context.Context, from map[store.Partition]*causal.Vector, first []store.Mutation) error {
+	if err := s.StageWrites(ctx, first); err != nil {
+		return err
+	}
+	if err := s.do(ctx, &startWork{from: from, done: make(chan error, 1)}); err != nil {
+		return err
+	}
+	for p := range from {
+		if err := s.finishSnapshot(ctx, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// StageWrites writes to this node's copies of lost partitions.
+func (s *Store) StageWrites(ctx context.Context, writes []store.Mutation) error {
 	byPartition := map[store.Partition][]store.Mutation{}
-	for _, m := range first {
+	for _, m := range writes {
 		byPartition[s.partitionOf(m.Key.Slot)] = append(byPartition[s.partitionOf(m.Key.Slot)], m)
 	}
-	for _, p := range lost {
-		for ms := range slices.Chunk(byPartition[p], firstRowsPerWrite) {
+	for _, all := range byPartition {
+		for ms := range slices.Chunk(all, firstRowsPerWrite) {
 			if err := s.putHere(ctx, store.Write{Mutations: ms}); err != nil {
 				return err
 			}
 		}
 	}
-	return s.do(ctx, &startWork{partitions: lost, done: make(chan error, 1)})
+	return nil
 }
 
 // firstRowsPerWrite keeps a write of small rows below store.MaxWrite.
@@ -100,9 +126,9 @@ func (s *Store) putHere(ctx context.Context, w store.Write) error {
 
 // startWork marks copies as complete.
 type startWork struct {
-	partitions []store.Partition
-	refused    error
-	done       chan error
+	from    map[store.Partition]*causal.Vector // the writes that each copy is to stand for
+	refused error
+	done    chan error
 }
 
 func (w *startWork) size() int64      { return 0 }
@@ -110,14 +136,20 @@ func (w *startWork) finish(err error) { w.done <- errors.Join(err, w.refused) }
 func (w *startWork) wait() error      { return <-w.done }
 
 func (w *startWork) add(eb *engineBatch) error {
-	if slices.ContainsFunc(w.partitions, func(p store.Partition) bool { return eb.peek(p).dropping }) {
-		w.refused = store.ErrUnavailable
-		return nil
+	for p := range w.from {
+		if eb.peek(p).dropping {
+			w.refused = store.ErrUnavailable
+			return nil
+		}
 	}
-	for _, p := range w.partitions {
+	for p, vector := range w.from {
 		rec := eb.record(p)
 		rec.complete = true
 		rec.inherited.Clear()
+		if !vector.Empty() { // like the last page of a snapshot
+			(&snapshotPage{partition: p, stable: vector}).progress(eb, nil)
+			rec.hadHints = true // so that the owners process all rows
+		}
 	}
 	return nil
 }

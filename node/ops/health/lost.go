@@ -7,7 +7,8 @@ const OwnsLost = "it owns lost partitions: no reachable node has a complete copy
 
 // LostAdvice is the advice for lost partitions.
 const LostAdvice = "start a node that had them on its old disk, even a forgotten one. If no such disk is left, " +
-	"restore a backup into a new cluster, or go on without their data: `grapevine repair --start-empty --secret-file FILE`"
+	"run `grapevine restore --lost BACKUP --secret-file FILE`, " +
+	"or go on without their data: `grapevine repair --start-empty --secret-file FILE`"
 
 // hasLost reports whether a node has found lost partitions.
 func (s Reports) hasLost() bool {

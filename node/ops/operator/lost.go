@@ -53,8 +53,10 @@ func describeLoss(r *ring.Ring, ps []store.Partition) string {
 }
 
 func holdsSettings(r *ring.Ring, ps []store.Partition) bool {
-	return slices.Contains(ps, r.PartitionOf(schema.User(social.Operators).Slot))
+	return slices.Contains(ps, r.PartitionOf(settingsSlot()))
 }
+
+func settingsSlot() store.Slot { return schema.User(social.Operators).Slot }
 
 // StartEmpty implements httpapi.Cluster.
 func (s *Service) StartEmpty(ctx context.Context) (apitypes.Loss, error) {
@@ -68,7 +70,7 @@ func (s *Service) StartEmpty(ctx context.Context) (apitypes.Loss, error) {
 		return loss, err
 	}
 	// Reading all members can take longer than a request may.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), startEmptyTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), startTimeout)
 	defer cancel()
 	first, err := s.prepareStart(ctx, r, lost)
 	if err == nil {
@@ -85,7 +87,7 @@ func (s *Service) StartEmpty(ctx context.Context) (apitypes.Loss, error) {
 	return loss, nil
 }
 
-const startEmptyTimeout = 10 * time.Minute
+const startTimeout = 10 * time.Minute
 
 // prepareStart closes the community, and returns the rows that lost partitions must have from the start.
 func (s *Service) prepareStart(ctx context.Context, r *ring.Ring, lost []store.Partition) ([]store.Mutation, error) {

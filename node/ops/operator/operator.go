@@ -49,11 +49,15 @@ type Config struct {
 		Resolve(ctx context.Context, ref string) (string, error)
 		LostClaims(ctx context.Context, lost int, isLost func(store.Slot) bool) ([]store.Mutation, error)
 	}
-	// Policy closes the community before lost partitions start empty.
+	// Policy keeps the community closed when lost partitions are served again.
 	Policy interface {
 		ClosedSettings(ctx context.Context) ([]store.Mutation, error)
 		CloseSignUp(ctx context.Context) error
+		RestoredSettings(ctx context.Context) []store.Mutation
 	}
+	// Rows and Secrets are for restoring lost partitions.
+	Rows    store.Rows
+	Secrets Secrets
 	// AllKnowSteps is that of replica.Config.
 	AllKnowSteps func() bool
 	// BlockBytes returns the size of the node's file blocks.
@@ -139,6 +143,10 @@ type replicas interface {
 	Repair()
 	CompleteCopies(ctx context.Context) (holders [][]p2p.NodeID, silent []p2p.NodeID)
 	StartEmpty(ctx context.Context, lost []store.Partition, first []store.Mutation) error
+	StartFrom(ctx context.Context, from map[store.Partition]*causal.Vector, first []store.Mutation) error
+	Stage(ctx context.Context, kept, changed []store.Entry) error
+	StageWrites(ctx context.Context, ms []store.Mutation) error
+	store.Copies
 }
 
 // Service serves operators' requests about one node and, through it, about the others.
@@ -173,6 +181,7 @@ func New(cfg Config) *Service {
 	cfg.Transport.Handle(protoReport, s.answerReport)
 	cfg.Transport.Handle(protoReportOf, s.answerReportOf)
 	cfg.Transport.Handle(protoLostFiles, s.answerLostFiles)
+	cfg.Transport.Handle(protoPairs, s.answerPairs)
 	s.past = s.newHistory()
 	cfg.Transport.Handle(protoHistory, s.answerHistory)
 	cfg.Transport.Handle(protoOthers, s.answerOthers)

@@ -15,6 +15,15 @@ func (s *Service) ClosedSettings(ctx context.Context) ([]store.Mutation, error) 
 	return append(ms, store.Mutation{Key: schema.FirstAdmin(s.Cluster()), Op: store.Put}), err
 }
 
+// RestoredSettings returns the rows to add when the community's slot is restored from a backup, which may be from
+// before it became members-only.
+func (s *Service) RestoredSettings(ctx context.Context) []store.Mutation {
+	if s.MembersOnly() {
+		return []store.Mutation{Reload(), s.accessMutation(ctx, true)}
+	}
+	return []store.Mutation{Reload()}
+}
+
 // CloseSignUp prepares for other slots to start empty. The usernames of their accounts, which other
 // people and servers know, may then be free.
 func (s *Service) CloseSignUp(ctx context.Context) error {

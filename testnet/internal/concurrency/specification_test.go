@@ -609,7 +609,7 @@ var exempt = map[string]each{
 		`PATCH /v1/cluster/ring`,
 	},
 	"a repeat finds no lost partition, or writes the same rows": {
-		`POST /v1/cluster/start-empty`,
+		`POST /v1/cluster/start-empty`, `POST /v1/cluster/restore/lost`,
 	},
 	"it changes only the node that gets it":                           {`DELETE /v1/cluster/leave`, `POST /v1/cluster/confirm`, `POST /v1/cluster/certificate/renew`},
 	"it manages nodes, not data":                                      {`POST /v1/cluster/forget/{node}`, `POST /v1/cluster/revoke/{node}`, `POST /v1/cluster/secret/rotate`, `POST /v1/cluster/upgrade/finalize`, `PATCH /v1/cluster/settings`, `POST /v1/cluster/join-tokens`, `POST /v1/cluster/leave`, `POST /v1/cluster/repair`},

@@ -1,0 +1,35 @@
+package apitypes
+
+import "time"
+
+// The steps of restoring lost partitions, in their order.
+const (
+	LostBegin  = "begin"
+	LostRows   = "rows"
+	LostPairs  = "pairs"
+	LostFinish = "finish"
+)
+
+// LostRestore is one step of restoring lost partitions from a backup.
+type LostRestore struct {
+	Step    string    `json:"step" enum:"begin,rows,pairs,finish"`
+	Cluster string    `json:"cluster" maxLength:"64" doc:"The cluster ID in the backup."`
+	Taken   time.Time `json:"taken" doc:"When the backup was made."`
+
+	Node       string `json:"node,omitempty" maxLength:"128" doc:"From the reply to begin."`
+	Partitions []int  `json:"partitions,omitempty" maxItems:"65536" doc:"From the reply to begin."`
+
+	Block   []byte   `json:"block,omitempty" doc:"For rows: a block of rows of a lost partition."`
+	After   []byte   `json:"after,omitempty" doc:"For pairs: next from the previous reply."`
+	Vectors [][]byte `json:"vectors,omitempty" maxItems:"65536" doc:"For finish: that of each partition in the backup."`
+}
+
+// RestoredLoss is the result of restoring lost partitions, or of one step.
+type RestoredLoss struct {
+	Node       string   `json:"node" doc:"The ID of the node that collects the rows."`
+	Partitions []int    `json:"partitions,omitempty" doc:"The lost partitions."`
+	Settings   bool     `json:"settings,omitempty" doc:"Whether they hold the community's settings."`
+	Rows       int      `json:"rows" doc:"The rows that come back."`
+	Deleted    []string `json:"deleted,omitempty" doc:"The accounts that stay deleted, since their usernames were released."`
+	Next       []byte   `json:"next,omitempty" doc:"For pairs: present until all partitions are read."`
+}

@@ -1,0 +1,162 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Loss is a restore of lost partitions. What the other partitions have is newer than the backup, and so decides.
+type Loss struct {
+	Rows store.Rows
+	// IsLost reports whether a slot is being restored.
+	IsLost func(store.Slot) bool
+	Taken  time.Time // when the backup was made
+	Now    time.Time
+}
+
+// partner returns the other row of a source and its reverse index row.
+func partner(k store.Key) (_ store.Key, ok bool) {
+	source, reverse, ok := schema.Pair(k)
+	if k == source {
+		return reverse, ok
+	}
+	return source, ok
+}
+
+// Select returns the rows to restore for some rows of the backup. It leaves out the relations and roles that have ended.
+func (l Loss) Select(ctx context.Context, saved []store.Entry) ([]store.Entry, error) {
+	var deciding []store.Key
+	for _, e := range saved {
+		if k, ok := decidedBy(e); ok {
+			deciding = append(deciding, k)
+		}
+	}
+	known, err := l.read(ctx, deciding)
+	if err != nil {
+		return nil, err
+	}
+	var rows []store.Entry
+	for _, e := range saved {
+		k, _ := decidedBy(e)
+		row, isKnown := known[k]
+		switch hasEnded := isKnown && !row.Exists(); {
+		case hasEnded && e.Key.Family == schema.FamilyUser:
+			e.Row = schema.WithFields(e.Row, schema.Text(schema.FieldRole, ""))
+		case hasEnded, e.Key.Family == schema.FamilyRestored:
+			continue
+		case e.Key.Family == schema.FamilyWebhook:
+			e.Row = schema.WithFields(e.Row, schema.Time(schema.FieldWebhookRestored, l.Now))
+		}
+		rows = append(rows, e)
+	}
+	return append(schema.RestoreMarks(saved, l.Now), Hold(rows, l.Now)...), nil
+}
+
+// decidedBy returns the row that exists as long as a relation does, or an account's role.
+func decidedBy(e store.Entry) (_ store.Key, ok bool) {
+	switch {
+	case e.Key.Family == schema.FamilyUser && schema.TextOf(e.Row, schema.FieldRole) != "":
+		return partner(schema.Role(e.Key.Sort))
+	case e.Key.Family == schema.FamilyPiece: // a file comes back whole
+		return store.Key{}, false
+	}
+	return partner(e.Key)
+}
+
+// read returns those of some rows that are not lost, even if they do not exist.
+func (l Loss) read(ctx context.Context, keys []store.Key) (map[store.Key]crdt.Row, error) {
+	keys = slices.DeleteFunc(keys, func(k store.Key) bool { return l.IsLost(k.Slot) })
+	rows, err := l.Rows.GetMany(consistency.Majority(ctx), keys)
+	if err != nil {
+		return nil, fmt.Errorf("read what has changed since the backup: %w", err)
+	}
+	known := make(map[store.Key]crdt.Row, len(keys))
+	for i, k := range keys {
+		known[k] = rows[i]
+	}
+	return known, nil
+}
+
+// Counterpart returns the row in another slot that a row belongs with: its partner, or the account that has a name.
+func Counterpart(e store.Entry) (_ store.Key, ok bool) {
+	if e.Key.Family != schema.FamilyName {
+		return partner(e.Key)
+	}
+	claim, _ := e.Row.First()
+	_, _, isSuccession := schema.Split(e.Key)
+	return schema.User(string(claim.Value)), !isSuccession
+}
+
+// HasCounterpart reports whether the rows of a family can have one.
+func HasCounterpart(f store.Family) bool {
+	_, isPaired := partner(store.Key{Family: f})
+	return isPaired || f == schema.FamilyName
+}
+
+// renameTime is how long before a rename its name may have been claimed.
+const renameTime = time.Minute
+
+// Reconcile compares a row of another partition with its Counterpart from the backup. It returns what the
+// restored partition needs: a newer name, a reverse index row, or the source of a block or mute.
+//
+// Other sources cannot be told from their reverse rows. Such a row is written again, so that fan-out reviews
+// it once the partitions are served.
+func (l Loss) Reconcile(ctx context.Context, e, saved store.Entry) ([]store.Mutation, error) {
+	first, _ := e.Row.First()
+	switch {
+	case e.Key.Family == schema.FamilyName:
+		if saved.Row.Exists() && nameOf(saved) != e.Key && first.Time.Time().After(l.Taken.Add(-renameTime)) {
+			return schema.Rename(saved.Key.Sort, e.Key.Sort), nil
+		}
+		return nil, nil
+	case saved.Row.Exists():
+		return nil, nil
+	case schema.KindOf(saved.Key.Family).IsReverse(), saved.Key.Family == schema.FamilyBlock,
+		saved.Key.Family == schema.FamilyMute:
+		return []store.Mutation{{Key: saved.Key, Op: store.Put}}, nil
+	}
+	again := store.Mutation{Key: e.Key, Op: store.Put, If: store.IfExists, Value: first.Value}
+	_, err := l.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{again}})
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return nil, fmt.Errorf("have %s reviewed: %w", e.Key, err)
+	}
+	return nil, nil
+}
+
+func nameOf(account store.Entry) store.Key {
+	u, _ := schema.DecodeUser(account.Key.Sort, account.Row) // a malformed one has no name
+	return schema.Name(u.Name())
+}
+
+// Deletions takes reconciled accounts, and returns the names and the deletions of those whose name was released. The
+// record of a deletion is lost with its account, so this is the only trace of one.
+func (l Loss) Deletions(ctx context.Context, accounts []store.Entry) (names []string, ms []store.Mutation, _ error) {
+	var keys []store.Key
+	for _, e := range accounts {
+		if !social.IsRemote(e.Key.Sort) && nameOf(e).Sort != "" {
+			keys = append(keys, nameOf(e))
+		}
+	}
+	claims, err := l.read(ctx, keys)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, e := range accounts {
+		user, name := e.Key.Sort, nameOf(e)
+		isOwn := func(b crdt.Birth) bool { return string(b.Value) == user }
+		if claim, isKnown := claims[name]; isKnown && !slices.ContainsFunc(claim.Births, isOwn) {
+			names = append(names, name.Sort)
+			ms = append(ms, schema.Gone(schema.Credential(user)), store.Mutation{Key: e.Key, Op: store.Remove})
+		}
+	}
+	return names, ms, nil
+}
