@@ -30,7 +30,7 @@ var (
 	// routesWithoutMethod are for browsers, code generators and process supervisors.
 	routesWithoutMethod = []string{"GET /docs", "GET /healthz", "GET /openapi.json"}
 	// methodsWithoutRoute read a backup, and pass its parts to other methods.
-	methodsWithoutRoute = []string{"CheckSecret", "RestoreAccount", "RestoreAll", "RestoreAndCount"}
+	methodsWithoutRoute = []string{"CheckSecret", "RestoreAccount", "RestoreAll", "RestoreAndCount", "RestoreLost"}
 	// routeChoices are the values of a first argument that selects the route.
 	routeChoices = map[string][]any{
 		"Document":             {social.Terms, social.PrivacyPolicy},

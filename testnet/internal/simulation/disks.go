@@ -53,7 +53,7 @@ func (w *world) loseDisk(a Action) {
 		return
 	}
 	w.stop(p)
-	w.lose()
+	w.lose(p)
 	p.disk, p.blocks, p.member = w.newDisk(p), new(blocks.Memory), false
 	w.forgetSeenBirths(p)
 }
@@ -65,7 +65,7 @@ func (w *world) rollBack(a Action) {
 		return
 	}
 	w.stop(p)
-	w.lose()
+	w.lose(p)
 	p.disk, p.blocks, p.member = p.disk.Rollback(uint64(max(a.N, 0))), new(blocks.Memory), false
 	w.forgetSeenBirths(p)
 }

@@ -121,6 +121,29 @@ func (l *ledger) lose() {
 	l.losses++
 }
 
+// keep requires the writes that are still on some disk to exist until another disk is lost.
+func (l *ledger) keep(isOnDisk func(store.Seen) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for seen, w := range l.writes {
+		if isOnDisk(seen) {
+			w.promises = append(w.promises, promise{1, l.losses})
+		}
+	}
+}
+
+// hasLost reports whether a write to a partition may be on no disk any more.
+func (l *ledger) hasLost(p store.Partition) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for seen, w := range l.writes {
+		if seen.Partition == p && !l.sure(w) {
+			return true
+		}
+	}
+	return false
+}
+
 // now returns the number of disks lost so far.
 func (l *ledger) now() int {
 	l.mu.Lock()

@@ -116,14 +116,16 @@ func (w *world) judgeObjects() {
 }
 
 func (w *world) wrongObject() *fault {
-	if w.ledger.now() > 0 { // content and objects are stored on different disks, and either may be lost
-		return nil
+	if w.lostObjects = w.lostObjects || w.ledger.hasLost(w.ring().PartitionOf(bucketSlot)); w.lostObjects {
+		return nil // any part of an object's rows may be missing
 	}
 	reader, referred, now := w.anyUp(), []string{}, map[string]string{}
 	for _, key := range keysOfObjects {
 		o, err := reader.Objects().Get(context.Background(), bucket, key)
 		if err == nil {
 			referred = append(referred, o.File)
+		}
+		if err == nil && !w.lostBlocks {
 			err = readObject(reader, o)
 		}
 		if errors.Is(err, objects.ErrNoObject) {

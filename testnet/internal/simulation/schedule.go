@@ -60,7 +60,7 @@ func NewSchedule(seed uint64) Schedule {
 		m.federate(&s)
 	}
 	contend(&s)
-	if seed%2 == 1 {
+	if seed%4 == 2 {
 		m.reshape(&s)
 	}
 	return s

@@ -63,8 +63,25 @@ func ringChanges() map[string]simulation.Schedule {
 			[]act{wait, {Kind: "leave", Node: 2}, wait, {Kind: "lose-disk", Node: 1}}),
 		"three of five nodes are forgotten, and return": schedule(5, writes, []act{wait}, forgetThree,
 			[]act{wait, {Kind: "crash", Node: 5}, {Kind: "restart", Node: 5}, wait}),
-		"the only owner that a departure has left loses its disk": simulation.NewSchedule(61013),
+		"the owners give up their weight together, on slow links": slowly(schedule(6, writes, []act{wait,
+			{Kind: "reweigh", Node: 2}, {Kind: "reweigh", Node: 3}, {Kind: "reweigh", Node: 4}}, writes)),
+		"a node is replaced, and the others lose their disks one by one": replacing(schedule(4, writes,
+			[]act{{Kind: "crash", Node: 4}, wait, {Kind: "lose-disk", Node: 2}, {Kind: "lose-disk", Node: 3}})),
+		"both sides of a split change the ring while a like is undone": simulation.NewSchedule(61071),
+		"home is read as the owners are paused":                        simulation.NewSchedule(61063),
+		"a node leaves while another is down":                          simulation.NewSchedule(40577),
+		"the only owner that a departure has left loses its disk":      simulation.NewSchedule(61013),
 	}
+}
+
+func slowly(s simulation.Schedule) simulation.Schedule {
+	s.MaxDelay = time.Second
+	return s
+}
+
+func replacing(s simulation.Schedule) simulation.Schedule {
+	s.ReplaceAfter = 5 * time.Second
+	return s
 }
 
 func TestInvariantsHoldWhenTheRingChangesDuringAFailure(t *testing.T) {

@@ -74,6 +74,10 @@ type world struct {
 	// shrunkTo is the fewest owners that a departure has left since the last check, less the disks lost since.
 	// It is 0 if every departure left enough for all copies.
 	shrunkTo int
+	// lostBlocks means that the only disk with some block was lost.
+	lostBlocks bool
+	// lostObjects means the same for a write to the partition of the objects.
+	lostObjects bool
 }
 
 // peer is a machine: a disk, a clock, and the node that runs on them, if any.
@@ -91,6 +95,7 @@ type peer struct {
 	gone       bool // it has left, and its disk was discarded
 	leaving    bool // it was told to leave
 	seenBirths seenBirths
+	vectors    []*causal.Vector // by partition, when they were last noted; nil if they are unknown
 
 	mu   sync.Mutex
 	node *node.Node // nil while down
@@ -174,19 +179,6 @@ func (w *world) named(id p2p.NodeID) *peer {
 	return nil
 }
 
-// lose records the loss of a disk. If it may be the last one of a shrunken ring, no promise holds any more.
-func (w *world) lose() {
-	losses := 1
-	if w.shrunkTo == 1 {
-		losses = copies
-	}
-	w.shrunkTo = max(w.shrunkTo-1, 0)
-	for range losses {
-		w.ledger.lose()
-		w.crowd.Journal.Add(people.Entry{Action: people.DiskLost})
-	}
-}
-
 // running returns the node of a peer and its life, or nil if it is down.
 func (p *peer) running() (*node.Node, *life) {
 	if p == nil {
@@ -262,6 +254,7 @@ func (w *world) stop(p *peer) {
 	if n == nil {
 		return
 	}
+	p.noteVectors(n)
 	l.end()
 	w.net.Crash(p.id)
 	p.disk = p.disk.Reopen()
