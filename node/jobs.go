@@ -24,7 +24,7 @@ const protoJobs = "node/jobs"
 // startJobs starts dispatching jobs to workers, for the partitions that this node leads.
 func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 	broker := jobs.NewBroker(jobs.BrokerConfig{
-		Log: n.store, Rows: n.store,
+		Log: n.store, Rows: n.store, Steady: n.store.Steady,
 		Leads:       func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
 		Partitions:  n.partitions,
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },

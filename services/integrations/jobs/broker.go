@@ -30,6 +30,8 @@ type BrokerConfig struct {
 	// Queues returns up to limit queue rows after a sort key, from this node's copies of the given
 	// partitions.
 	Queues func(wanted []store.Partition, after string, limit int) ([]store.Entry, error)
+	// Steady reports whether all nodes have been reachable for a while. Nil means always.
+	Steady func() bool
 
 	Now     func() time.Time      // nil means time.Now
 	Logger  *slog.Logger          // nil means none

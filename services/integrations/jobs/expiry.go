@@ -107,8 +107,11 @@ func (b *Broker) removeOrphans(ctx context.Context, queue store.Key) error {
 				return err
 			}
 			// Read the queue after its rows: later rows may belong to a new queue of the same name.
-			if _, err := b.cfg.Rows.Get(consistency.Majority(ctx), queue); !errors.Is(err, store.ErrNotFound) {
+			if _, err := b.cfg.Rows.Get(consistency.Everyone(ctx), queue); !errors.Is(err, store.ErrNotFound) {
 				return err
+			}
+			if b.cfg.Steady != nil && !b.cfg.Steady() {
+				return store.ErrNotFound // try again: a node that is cut off may have the queue
 			}
 			var w store.Write
 			for _, e := range left {

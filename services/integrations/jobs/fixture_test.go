@@ -23,6 +23,8 @@ import (
 // fixture is an account with a store and nodes, one of which is the leader. It runs in a synctest
 // bubble.
 type fixture struct {
+	isSplit atomic.Bool
+
 	t          *testing.T
 	rows       *servicetest.Store
 	who        social.Identity
@@ -110,6 +112,7 @@ func (w *fixture) lead(node string) {
 func (w *fixture) start(name string) (stop func()) {
 	b := jobs.NewBroker(jobs.BrokerConfig{
 		Log: w.rows, Rows: slowWrite{w.rows, &w.writeDelay, &w.writeWait}, Now: w.now, Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
+		Steady: func() bool { return !w.isSplit.Load() },
 		Leads: func(store.Partition) bool {
 			w.mu.Lock()
 			defer w.mu.Unlock()

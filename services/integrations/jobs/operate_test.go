@@ -150,6 +150,26 @@ func TestScheduleIsRemovedAfterLastRun(t *testing.T) {
 }
 
 // Rows arrive in any order when an owner that has lost its disk catches up.
+func TestJobsWithoutAQueueAreKeptWhileANodeIsCutOff(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
+		w.isSplit.Store(true)
+		w.add("first")
+		queue, place := schema.Queue(w.who.User, "q"), w.rows.Keys(schema.FamilyJobPlace)[0]
+		for i, m := range []store.Mutation{{Key: queue, Op: store.Remove}, {Key: place, Op: store.Put}} {
+			w.lead([]string{"b", "a"}[i]) // so that the leader has never seen the queue
+			_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{m}})
+			w.must(err)
+		}
+		for _, want := range []int{1, 0} {
+			time.Sleep(5 * time.Minute)
+			if got := len(w.rows.Keys(schema.FamilyJob)); got != want {
+				t.Errorf("%d jobs, want %d", got, want)
+			}
+			w.isSplit.Store(false)
+		}
+	})
+}
+
 func TestLeaderFindsJobsThatArrivedBeforeTheirQueue(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *fixture) {
 		w.add("early")
