@@ -16,6 +16,9 @@ import (
 type partition struct {
 	assigned atomic.Uint64 // how often the ring has given it to this node since the start
 	tookOver atomic.Uint64 // Store.livenessChanges at the last takeOver
+	commits  atomic.Uint64 // that have changed this copy
+
+	lastDigest lastDigest
 
 	mu sync.Mutex
 	// vector has the dots that are applied and durable here. Only the applier modifies
@@ -180,6 +183,7 @@ func (p *partition) missing(v *causal.Vector) *causal.Vector {
 func (p *partition) add(of *part, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.commits.Add(1)
 	if !of.adding.Empty() {
 		p.vector.Merge(&of.adding)
 		p.digest, p.added = 0, now

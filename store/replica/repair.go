@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"sync"
+	"time"
 
 	"github.com/zeebo/xxh3"
 
@@ -44,6 +46,9 @@ func (s *Store) handleCompare(_ context.Context, _ p2p.NodeID, request compareRe
 	if !s.stores(request.Partition) {
 		return compareReply{}, wire.ErrNotServing
 	}
+	if s.partitions[request.Partition].vectorDigest() != request.Vector {
+		return compareReply{}, nil
+	}
 	vector, rows, err := s.fingerprint(request.Partition)
 	if errors.Is(err, errUnsettled) || err == nil && vector != request.Vector {
 		return compareReply{}, nil
@@ -54,18 +59,36 @@ func (s *Store) handleCompare(_ context.Context, _ p2p.NodeID, request compareRe
 	return compareReply{Comparable: true, Same: rows == request.Rows}, err
 }
 
+// lastDigest is the digest of a partition's rows. All owners compare them at about the same time, and one scan serves all.
+type lastDigest struct {
+	mu      sync.Mutex // held during the scan
+	rows    uint64
+	commits uint64 // partition.commits before the scan
+	at      time.Time
+}
+
+// digestLifetime lets a later repair find what has changed on the disk without a commit.
+const digestLifetime = 10 * time.Second
+
 // fingerprint returns the digests of a partition's vector and of the rows that belong to
 // it.
 func (s *Store) fingerprint(id store.Partition) (vector, rows uint64, err error) {
 	p := s.partitions[id]
+	last := &p.lastDigest
+	last.mu.Lock()
+	defer last.mu.Unlock()
+	commits := p.commits.Load()
 	vector = p.vectorDigest()
-	if rows, _, err = s.Digest(id); err != nil {
-		return 0, 0, err
+	if last.commits != commits || time.Since(last.at) > digestLifetime {
+		if rows, _, err = s.Digest(id); err != nil {
+			return 0, 0, err
+		}
+		last.rows, last.commits, last.at = rows, commits, time.Now()
 	}
-	if p.record().snapshot != nil || vector != p.vectorDigest() {
+	if p.record().snapshot != nil || vector != p.vectorDigest() || commits != p.commits.Load() {
 		return 0, 0, errUnsettled
 	}
-	return vector, rows, nil
+	return vector, last.rows, nil
 }
 
 func (p *partition) setSuspect(is bool) {

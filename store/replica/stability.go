@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -28,14 +29,15 @@ func (s *Store) runMaintenance() {
 	for sleep(s.ctx, hlc.UntilNext(time.Now(), s.cfg.SyncEvery)) { // aligned with the node's other timers
 		now := time.Now()
 		var extra []store.Partition
+		first := rand.N(len(s.partitions)) // so that every partition gets a turn at repairing
 		for i := range s.partitions {
-			id := store.Partition(i)
+			id := store.Partition((first + i) % len(s.partitions))
 			if !s.needsMaintenance(id, now) {
 				continue
 			}
 			if !s.stores(id) && !s.partitions[id].record().dropping {
 				extra = append(extra, id)
-			} else if err := s.maintainPartition(id); err != nil && s.ctx.Err() == nil {
+			} else if err := s.maintainPartition(id, time.Since(now) < repairTime); err != nil && s.ctx.Err() == nil {
 				s.log.Debug("could not clean up a partition", "partition", id, "error", err)
 			}
 		}
@@ -60,14 +62,17 @@ func (s *Store) needsMaintenance(id store.Partition, now time.Time) bool {
 	return p.stats.logged >= pruneMany || p.stats.logged > 0 && now.Sub(p.added) >= pruneQuiet
 }
 
-func (s *Store) maintainPartition(id store.Partition) error {
+// repairTime is the part of each round in which repairs may begin. They read whole partitions, and can wait.
+const repairTime = 50 * time.Millisecond
+
+func (s *Store) maintainPartition(id store.Partition, mayRepair bool) error {
 	switch p := s.partitions[id]; {
 	case p.record().dropping:
 		return s.finishDrop(s.ctx, id)
 	case p.canFinishSnapshot():
 		return s.finishSnapshot(s.ctx, id)
 	}
-	if err := s.prune(id); err != nil || !s.partitions[id].isSuspect() {
+	if err := s.prune(id); err != nil || !mayRepair || !s.partitions[id].isSuspect() {
 		return err
 	}
 	return s.repair(id)
