@@ -29,11 +29,11 @@ func (v *restoreVerb) restoreLost(c *console, api *client.Client, file io.ReadSe
 	case len(done.Partitions) == 0:
 		return c.say(done, "no partition is lost; nothing was changed")
 	}
-	fmt.Fprintln(c.err, "Warning: the accounts in these partitions are as they were at the backup. Posts that they have deleted "+
-		"since are back, and later suspensions, password changes and logouts are undone. Tell members and moderators.")
+	fmt.Fprintln(c.err, "Warning: the accounts in these partitions are as they were at the backup. Posts that they have "+
+		"deleted since are back. Later locks, privacy settings, suspensions, password changes and logouts are undone, "+
+		"and so are blocks among them. Tell members and moderators.")
 	if len(done.Deleted) > 0 {
-		fmt.Fprintf(c.err, "Note: these accounts stay deleted, since their usernames were released: %s. "+
-			"If one was only renamed, use `grapevine restore --account`.\n", strings.Join(done.Deleted, ", "))
+		fmt.Fprintf(c.err, "Note: these accounts stay deleted: %s.\n", strings.Join(done.Deleted, ", "))
 	}
 	if done.Settings {
 		fmt.Fprintln(c.err, "Warning: so are the community's settings, rules and keys. Check them with `grapevine community show`.")

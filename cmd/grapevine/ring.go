@@ -14,7 +14,7 @@ import (
 
 // ringVerbs show the ring, and plan and make changes to it.
 type ringVerbs struct {
-	Show ringVerb    `cmd:"" default:"1" help:"Show the nodes in the ring and how much each one stores."`
+	Show ringVerb    `cmd:"" default:"withargs" help:"Show the nodes in the ring and how much each one stores."`
 	Plan planVerb    `cmd:"" help:"Show what data a change would move, without changing anything."`
 	Set  setRingVerb `cmd:"" help:"Change the number of copies."`
 }

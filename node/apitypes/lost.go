@@ -30,6 +30,6 @@ type RestoredLoss struct {
 	Partitions []int    `json:"partitions,omitempty" doc:"The lost partitions."`
 	Settings   bool     `json:"settings,omitempty" doc:"Whether they hold the community's settings."`
 	Rows       int      `json:"rows" doc:"The rows that come back."`
-	Deleted    []string `json:"deleted,omitempty" doc:"The accounts that stay deleted, since their usernames were released."`
+	Deleted    []string `json:"deleted,omitempty" doc:"The accounts of the backup that stay deleted."`
 	Next       []byte   `json:"next,omitempty" doc:"For pairs: present until all partitions are read."`
 }

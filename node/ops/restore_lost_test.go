@@ -178,14 +178,23 @@ func TestADiskThatReturnsAfterARestoreBringsItsWritesAndDeletions(t *testing.T) 
 		kept, before, after := l.Post(0, ada, "kept"), l.Post(0, ada, "deleted before"), l.Post(0, ada, "deleted after")
 		l.backUp()
 		l.act(ada, "DELETE", "posts/"+before)
-		newer := l.Post(0, ada, "newer")
+		newer, younger := l.Post(0, ada, "newer"), l.account(true)
+		youngerName := fmt.Sprint("user", l.names)
+		lostName := "ada"
+		for !l.isLost(schema.Name(lostName).Slot) {
+			lostName += "a"
+		}
+		l.Expect(http.StatusOK, 0, ada, "PATCH", "/v1/users/me", map[string]string{"username": lostName}, nil)
 		owners := loseOwnersOf(l.Simulation, schema.User(ada.ID).Slot)
 		l.restore()
 		ada.Seen = ""
 		l.act(ada, "DELETE", "posts/"+after)
+		l.Equal(fmt.Sprint(http.StatusConflict), signUpStatus(l.Simulation, 0, youngerName))
 		l.Start(owners[0])
 		l.Converge()
 		l.Settle()
+		l.hasName(younger, youngerName)
+		l.hasName(ada, lostName)
 		for post, want := range map[string]int{
 			kept: http.StatusOK, newer: http.StatusOK, before: http.StatusNotFound, after: http.StatusNotFound,
 		} {
@@ -227,10 +236,14 @@ func TestARestoredAccountKeepsItsNewerName(t *testing.T) {
 		l.Expect(http.StatusOK, 0, bob, "PATCH", "/v1/users/me", map[string]string{"username": former}, nil)
 		loseOwnersOf(l.Simulation, schema.User(ada.ID).Slot)
 		l.restore()
-		for name, want := range map[string]string{former: bob.ID, newer: ada.ID} {
-			var holder client.User
-			l.Expect(http.StatusOK, 0, nil, "GET", "/v1/users/@"+name, nil, &holder)
-			l.Equal(want+" "+name, holder.ID, holder.Username)
-		}
+		l.hasName(bob, former)
+		l.hasName(ada, newer)
 	})
+}
+
+func (l *loss) hasName(who *simcluster.Account, name string) {
+	l.T.Helper()
+	var holder client.User
+	l.Expect(http.StatusOK, 0, nil, "GET", "/v1/users/@"+name, nil, &holder)
+	l.Equal(who.ID+" "+name, holder.ID, holder.Username)
 }

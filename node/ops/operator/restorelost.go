@@ -158,7 +158,7 @@ func (s *Service) startRestored(
 		return nil, err
 	}
 	for p := range from {
-		names, deletions, err := s.deletionsIn(ctx, loss, p)
+		names, deletions, err := s.settleAccounts(ctx, loss, p)
 		if err != nil {
 			return nil, err
 		}
@@ -175,8 +175,8 @@ func (s *Service) startRestored(
 	return deleted, nil
 }
 
-// deletionsIn is restore.Loss.Deletions for the accounts of a staged partition.
-func (s *Service) deletionsIn(
+// settleAccounts is restore.Loss.Settle for the accounts of a staged partition.
+func (s *Service) settleAccounts(
 	ctx context.Context, loss restore.Loss, p store.Partition,
 ) (names []string, _ []store.Mutation, _ error) {
 	var accounts []store.Entry
@@ -190,7 +190,7 @@ func (s *Service) deletionsIn(
 	if err != nil {
 		return nil, nil, err
 	}
-	return loss.Deletions(ctx, accounts)
+	return loss.Settle(ctx, accounts)
 }
 
 // askPairs asks one owner after another.

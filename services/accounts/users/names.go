@@ -194,6 +194,7 @@ func (s *Service) claim(ctx context.Context, name, user, key string) (store.Rece
 // takeOver takes over an abandoned claim. The succession row lets only one of several concurrent
 // requests through. An account that is being deleted has not abandoned its claim: its credential is
 // kept until fan-out has released the name. Nor has a deleted one, if other servers may know it.
+// Nor has one that is missing from a restored slot: a lost disk may return with it.
 func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutation) (store.Receipt, error) {
 	confirm := consistency.Majority(ctx)
 	row, err := s.rows.Get(confirm, schema.Name(name))
@@ -208,7 +209,10 @@ func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutatio
 	if s.now().Sub(first.Time.Time()) < abandonedAfter {
 		return store.Receipt{}, taken(name)
 	}
-	account, err := s.rows.GetMany(confirm, []store.Key{schema.User(holder), schema.Credential(holder), schema.FormerName(holder, name), schema.Departed(holder)})
+	account, err := s.rows.GetMany(confirm, []store.Key{
+		schema.User(holder), schema.Credential(holder), schema.FormerName(holder, name), schema.Departed(holder),
+		schema.Restored(schema.User(holder).Slot),
+	})
 	if err != nil {
 		return store.Receipt{}, err
 	}
@@ -216,7 +220,8 @@ func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutatio
 	if err != nil {
 		return store.Receipt{}, err
 	}
-	if bears || account[3].Exists() && s.hasFederated(ctx) {
+	mayReturn := !account[0].Exists() && !account[3].Exists() && account[4].Time() > first.Time
+	if bears || mayReturn || account[3].Exists() && s.hasFederated(ctx) {
 		return store.Receipt{}, taken(name)
 	}
 	claim.Ends = []causal.Dot{first.Dot}

@@ -31,6 +31,12 @@ func (d *derivation) recordTies(ctx context.Context, user string, credential crd
 	if recorded, err := isRecorded(); err != nil || recorded { // another owner may have begun the clean-up meanwhile
 		return err
 	}
+	for _, k := range schema.DeletionsOf(user) {
+		d.since[k] = deletion.Time
+		if err := d.add(ctx, present(k, true)); err != nil {
+			return err
+		}
+	}
 	for _, put := range []store.Mutation{ // each can fill a write
 		{Key: schema.LastStateOf(user), Op: store.Put, Value: schema.EncodeLastState(last)},
 		{Key: schema.TiesOf(user), Op: store.Put, Value: schema.EncodeTies(ties)},

@@ -77,6 +77,17 @@ func TiesOf(user string) store.Key {
 	return single(FamilyTies, social.DerivedID(uint16(slot(user)), time.UnixMilli(0), "ties", user))
 }
 
+// DeletionsOf returns the keys of empty rows that record an account's deletion in other partitions, in case its own is
+// restored from a backup. Like its Ties, they do not reveal the account, and expire.
+func DeletionsOf(user string) (keys []store.Key) {
+	const quarter = store.Slots / 4
+	for i := range store.Slot(3) {
+		at := uint16(slot(user) + (i+1)*quarter)
+		keys = append(keys, single(FamilyTies, social.DerivedID(at, time.UnixMilli(0), "deletion", user)))
+	}
+	return keys
+}
+
 // EncodeTies returns the value of a TiesOf row.
 func EncodeTies(t Ties) []byte {
 	t.Version = tiesVersion

@@ -169,6 +169,11 @@ func (s *Service) revive(ctx context.Context, in social.AccountRestore, user, cr
 	user.Row = schema.WithFields(now.closeUser(user.Row, history, in.Taken, canLogIn, &run), named)
 	credential.Row = schema.WithFields(credential.Row, schema.NextGeneration(in.Account, s.Now(), append(closed, named, run.field())...).Fields...)
 
+	for _, k := range schema.DeletionsOf(in.Account) {
+		if err := s.write(ctx, store.Mutation{Key: k, Op: store.Remove}); err != nil {
+			return 0, fmt.Errorf("undo the deletion of %s: %w", in.Account, err)
+		}
+	}
 	// Until every owner has this, fan-out would remove what is restored.
 	undo := store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.Departed(in.Account), Op: store.Remove}}}
 	if _, err := s.Store.Write(ctx, undo); err != nil {

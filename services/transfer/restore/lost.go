@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/crdt/causal"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -113,8 +114,10 @@ const renameTime = time.Minute
 func (l Loss) Reconcile(ctx context.Context, e, saved store.Entry) ([]store.Mutation, error) {
 	first, _ := e.Row.First()
 	switch {
+	case e.Key.Family == schema.FamilyName && !saved.Row.Exists(): // the mark keeps the name from counting as abandoned
+		return []store.Mutation{{Key: schema.Restored(saved.Key.Slot), Op: store.Put}}, nil
 	case e.Key.Family == schema.FamilyName:
-		if saved.Row.Exists() && nameOf(saved) != e.Key && first.Time.Time().After(l.Taken.Add(-renameTime)) {
+		if nameOf(saved) != e.Key && first.Time.Time().After(l.Taken.Add(-renameTime)) {
 			return schema.Rename(saved.Key.Sort, e.Key.Sort), nil
 		}
 		return nil, nil
@@ -137,26 +140,35 @@ func nameOf(account store.Entry) store.Key {
 	return schema.Name(u.Name())
 }
 
-// Deletions takes reconciled accounts, and returns the names and the deletions of those whose name was released. The
-// record of a deletion is lost with its account, so this is the only trace of one.
-func (l Loss) Deletions(ctx context.Context, accounts []store.Entry) (names []string, ms []store.Mutation, _ error) {
+// Settle takes reconciled accounts. It returns the names and the deletions of those that were deleted after the backup.
+//
+// For another account whose name was released, the newer name is lost too. So it claims the older again. If that has
+// been taken, fan-out renames the account, as after a split.
+func (l Loss) Settle(ctx context.Context, accounts []store.Entry) (deleted []string, ms []store.Mutation, _ error) {
+	accounts = slices.DeleteFunc(accounts, func(e store.Entry) bool { return social.IsRemote(e.Key.Sort) })
 	var keys []store.Key
 	for _, e := range accounts {
-		if !social.IsRemote(e.Key.Sort) && nameOf(e).Sort != "" {
-			keys = append(keys, nameOf(e))
-		}
+		keys = append(append(keys, nameOf(e)), schema.DeletionsOf(e.Key.Sort)...)
 	}
-	claims, err := l.read(ctx, keys)
+	known, err := l.read(ctx, keys)
 	if err != nil {
 		return nil, nil, err
 	}
+	isRecorded := func(k store.Key) bool { return known[k].Exists() }
 	for _, e := range accounts {
 		user, name := e.Key.Sort, nameOf(e)
+		claims, isKnown := known[name]
 		isOwn := func(b crdt.Birth) bool { return string(b.Value) == user }
-		if claim, isKnown := claims[name]; isKnown && !slices.ContainsFunc(claim.Births, isOwn) {
-			names = append(names, name.Sort)
+		switch {
+		case slices.ContainsFunc(schema.DeletionsOf(user), isRecorded):
+			deleted = append(deleted, name.Sort)
 			ms = append(ms, schema.Gone(schema.Credential(user)), store.Mutation{Key: e.Key, Op: store.Remove})
+		case isKnown && name.Sort != "" && !slices.ContainsFunc(claims.Births, isOwn):
+			claim := store.Mutation{Key: name, Op: store.Put, Value: []byte(user), Ends: []causal.Dot{}}
+			if _, err := l.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{claim}}); err != nil {
+				return nil, nil, fmt.Errorf("claim the name %s: %w", name.Sort, err)
+			}
 		}
 	}
-	return names, ms, nil
+	return deleted, ms, nil
 }
