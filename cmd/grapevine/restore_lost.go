@@ -36,9 +36,10 @@ func (v *restoreVerb) restoreLost(c *console, api *client.Client, file io.ReadSe
 		fmt.Fprintf(c.err, "Note: these accounts stay deleted: %s.\n", strings.Join(done.Deleted, ", "))
 	}
 	if done.Settings {
-		fmt.Fprintln(c.err, "Warning: so are the community's settings, rules and keys. Check them with `grapevine community show`.")
+		fmt.Fprintln(c.err, "Warning: so are the community's settings, rules and keys. "+
+			"Check them with `grapevine community show`.")
 	}
-	err = c.say(done, fmt.Sprintf("Restored %s of %s from %s. `grapevine status` shows when their owners have copied them.",
+	err = c.say(done, fmt.Sprintf("Restored %s of %s from %s. `grapevine status` shows when they are served.",
 		count(done.Rows, "row"), count(len(done.Partitions), "partition"), v.File))
 	if !c.json {
 		c.mentionOverdue(api, v.operator)

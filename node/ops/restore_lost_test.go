@@ -43,7 +43,8 @@ func withLoss(t *testing.T, slot store.Slot, test func(*loss)) {
 func (l *loss) isLost(slot store.Slot) bool {
 	r := l.Nodes[0].Store().Ring()
 	owners := r.Owners(r.PartitionOf(l.slot))
-	return !slices.ContainsFunc(r.Owners(r.PartitionOf(slot)), func(o ring.NodeID) bool { return !slices.Contains(owners, o) })
+	survives := func(o ring.NodeID) bool { return !slices.Contains(owners, o) }
+	return !slices.ContainsFunc(r.Owners(r.PartitionOf(slot)), survives)
 }
 
 // spareSettings chooses a slot that does not share the owners of the community's settings.
@@ -107,8 +108,8 @@ func (l *loss) restore() client.RestoredLoss {
 func (l *loss) lists(who *simcluster.Account, path string, want ...*simcluster.Account) {
 	l.T.Helper()
 	body := l.Send(0, &simcluster.Account{Session: who.Session}, "GET", "/v1/"+path, "").Body.String()
-	isListed := func(a *simcluster.Account) bool { return strings.Contains(body, a.ID) }
-	if strings.Count(body, `"username"`) != len(want) || slices.ContainsFunc(want, func(a *simcluster.Account) bool { return !isListed(a) }) {
+	isMissing := func(a *simcluster.Account) bool { return !strings.Contains(body, a.ID) }
+	if strings.Count(body, `"username"`) != len(want) || slices.ContainsFunc(want, isMissing) {
 		l.T.Errorf("%s is %s, want %d accounts", path, body, len(want))
 	}
 }
@@ -118,7 +119,8 @@ func TestRestoringLostPartitionsKeepsWhatTheOthersKnow(t *testing.T) {
 	withLoss(t, 0, func(l *loss) {
 		l.spareSettings()
 		ada, deleted, demoted := l.account(true), l.account(true), l.account(true)
-		friend, former, later, foe, blocker := l.account(false), l.account(false), l.account(false), l.account(false), l.account(false)
+		friend, former, later := l.account(false), l.account(false), l.account(false)
+		foe, blocker := l.account(false), l.account(false)
 		post, gone := l.Post(0, ada, "hello"), l.Post(0, deleted, "goodbye")
 		data := bytes.Repeat([]byte("a file "), 100)
 		var files []string
@@ -140,7 +142,8 @@ func TestRestoringLostPartitionsKeepsWhatTheOthersKnow(t *testing.T) {
 		l.act(ada, "PUT", "users/me/blocks/"+foe.ID)
 		l.act(blocker, "PUT", "users/me/blocks/"+ada.ID)
 		hidden := l.Post(0, blocker, "not for her")
-		l.Expect(http.StatusNoContent, 0, deleted, "DELETE", "/v1/users/me", map[string]string{"password": simcluster.Password}, nil)
+		password := map[string]string{"password": simcluster.Password}
+		l.Expect(http.StatusNoContent, 0, deleted, "DELETE", "/v1/users/me", password, nil)
 		l.Succeeds(l.Operator().SetRole(l.T.Context(), demoted.ID, social.RoleMember))
 		loseOwnersOf(l.Simulation, schema.User(ada.ID).Slot)
 		if done := l.restore(); len(done.Partitions) == 0 || done.Rows == 0 || done.Settings || len(done.Deleted) != 1 {

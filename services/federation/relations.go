@@ -225,7 +225,7 @@ func (in inbound) applyUndo(ctx context.Context) error {
 	return missing{errMayBeElsewhere}
 }
 
-// errMayBeElsewhere repeats an Undo. Each side of a split can have a majority of the owners, if it has changed the ring.
+// errMayBeElsewhere repeats an Undo. Each side of a split can have a majority, if it has changed the ring.
 var errMayBeElsewhere = errors.New("unreachable nodes may have applied the activity that is undone")
 
 // revert ends what an activity has begun, unless the actor has repeated it since. at is the date of the Undo, if any.

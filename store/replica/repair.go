@@ -59,7 +59,7 @@ func (s *Store) handleCompare(_ context.Context, _ p2p.NodeID, request compareRe
 	return compareReply{Comparable: true, Same: rows == request.Rows}, err
 }
 
-// lastDigest is the digest of a partition's rows. All owners compare them at about the same time, and one scan serves all.
+// lastDigest is the digest of a partition's rows. All owners compare at about the same time, so one scan serves all.
 type lastDigest struct {
 	mu      sync.Mutex // held during the scan
 	rows    uint64

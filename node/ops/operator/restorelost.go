@@ -94,8 +94,8 @@ func (s *Service) stageRows(ctx context.Context, loss restore.Loss, block []byte
 	return back, s.cfg.Store.Stage(ctx, kept, changed)
 }
 
-// completePairs processes a page of the rows in other partitions whose counterparts are lost. It returns the cursor of the
-// next page, or nil.
+// completePairs processes a page of the rows in other partitions whose counterparts are lost. It returns the
+// cursor of the next page, or nil.
 func (s *Service) completePairs(
 	ctx context.Context, r *ring.Ring, loss restore.Loss, in apitypes.LostRestore,
 ) (next []byte, _ error) {
@@ -170,7 +170,8 @@ func (s *Service) startRestored(
 	if err := s.cfg.Store.StartFrom(ctx, from, first); err != nil {
 		return nil, fmt.Errorf("serve the restored partitions: %w", err)
 	}
-	s.cfg.Log.Warn("lost partitions were restored at the operator's request", "partitions", in.Partitions, "taken", in.Taken)
+	s.cfg.Log.Warn("lost partitions were restored at the operator's request",
+		"partitions", in.Partitions, "taken", in.Taken)
 	slices.Sort(deleted)
 	return deleted, nil
 }

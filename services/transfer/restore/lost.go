@@ -33,7 +33,7 @@ func partner(k store.Key) (_ store.Key, ok bool) {
 	return source, ok
 }
 
-// Select returns the rows to restore for some rows of the backup. It leaves out the relations and roles that have ended.
+// Select returns the rows to restore for some rows of the backup. It leaves out ended relations and roles.
 func (l Loss) Select(ctx context.Context, saved []store.Entry) ([]store.Entry, error) {
 	var deciding []store.Key
 	for _, e := range saved {
@@ -154,7 +154,7 @@ func (l Loss) Settle(ctx context.Context, accounts []store.Entry) (deleted []str
 	if err != nil {
 		return nil, nil, err
 	}
-	isRecorded := func(k store.Key) bool { return known[k].Exists() }
+	isRecorded := func(k store.Key) bool { return known[k].Time().Time().After(l.Taken) }
 	for _, e := range accounts {
 		user, name := e.Key.Sort, nameOf(e)
 		claims, isKnown := known[name]
