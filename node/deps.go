@@ -172,7 +172,7 @@ func (n *Node) warnOfIgnoredSettings(made ring.Cluster) {
 		{"partition-bits", cmp.Or(n.cfg.PartitionBits, ring.DefaultPartitionBits), int(made.PartitionBits)},
 	} {
 		if given := n.cfg.Given(s.name); given != "" && s.value != s.has {
-			n.log.Warn("ignoring a setting because the cluster was created with a different value; remove it, or use the cluster's value",
+			n.log.Warn("ignoring a setting because the cluster has a different value; remove it, or use the cluster's value",
 				"setting", given, "value", s.value, "cluster", s.has)
 		}
 	}

@@ -378,7 +378,7 @@ func (x examination) misconfigured() (found []client.Finding) {
 	if x.overview.Ring.Copies == 1 && len(nodes) > 1 {
 		found = append(found, client.Finding{
 			What: "the cluster keeps one copy of each row: the loss of any disk loses data",
-			Do:   "back it up with `grapevine backup all.gvb --secret-file FILE`, create a cluster with --copies 3, and restore it there",
+			Do:   "keep more with `grapevine ring set --copies 3 --secret-file FILE`",
 		})
 	}
 	return found

@@ -16,8 +16,7 @@ import (
 
 // followedElsewhere has the problems that a simulated site cannot have, and the tests that create and solve them.
 var followedElsewhere = map[string]string{
-	"keeps one copy":              "TestTheAdviceForASingleCopyLeadsToThreeAndOverdueWorkCanBeDropped",
-	"came due before a restore":   "TestTheAdviceForASingleCopyLeadsToThreeAndOverdueWorkCanBeDropped",
+	"came due before a restore":   "TestTheAdviceForOverdueWorkLeadsToDroppingIt",
 	"there is no certificate":     "TestDoctorSaysWhyThereIsNoCertificate",
 	"to get a new one failed":     "TestDoctorSaysWhyThereIsNoCertificate",
 	"cannot be reached from here": "TestDoctorNamesWhatKeepsOtherServersOut",

@@ -114,6 +114,13 @@ func membershipProblems() []problem {
 		}},
 		{"no reachable node has a", 6, losePartition, startAgain},
 		{"no reachable node has a", 6, losePartition, func(_ *simulatedSite, a advice) { a.run("repair") }},
+		{"no reachable node has a", 6, func(s *simulatedSite) {
+			s.says("backup "+filepath.Join(s.dir, "all.gvb"), "")
+			losePartition(s)
+		}, func(s *simulatedSite, a advice) { a.run("restore", "BACKUP", filepath.Join(s.dir, "all.gvb")) }},
+		{"keeps one copy", 4, func(s *simulatedSite) {
+			s.says("ring set --copies 1", "a lost disk loses it")
+		}, func(_ *simulatedSite, a advice) { a.run("ring set") }},
 		{"with only two nodes", 2, down(1), startAgain},
 		{"reaches only half", 4, down(2, 3), startAgain},
 		{"it is probably cut off itself", 5, func(s *simulatedSite) { s.Split() }, fixNetwork},
@@ -165,6 +172,16 @@ func membershipProblems() []problem {
 		{"the clocks of most other nodes", 5, func(s *simulatedSite) { s.Nodes[2].Ahead.Store(int64(time.Hour)) }, func(s *simulatedSite, a advice) {
 			a.has("clock")
 			s.Nodes[2].Ahead.Store(0)
+		}},
+		{"either may be wrong", 2, func(s *simulatedSite) {
+			down(0, 1)(s)
+			s.Start(0)
+			time.Sleep(time.Minute)
+			s.Nodes[1].Ahead.Store(int64(time.Hour))
+			s.Start(1)
+		}, func(s *simulatedSite, a advice) {
+			a.has("check both")
+			s.Nodes[1].Ahead.Store(0)
 		}},
 		{"the clock of node", 3, func(s *simulatedSite) { s.Nodes[2].Ahead.Store(int64(-2 * time.Second)) }, func(s *simulatedSite, a advice) {
 			a.has("synchronize")
@@ -361,13 +378,12 @@ func TestFollowingTheAdviceMakesAProblemGoAway(t *testing.T) {
 	}
 }
 
-func TestTheAdviceForASingleCopyLeadsToThreeAndOverdueWorkCanBeDropped(t *testing.T) {
+func TestTheAdviceForOverdueWorkLeadsToDroppingIt(t *testing.T) {
 	t.Parallel()
 	onSite(t, simcluster.Layout{Nodes: 2, Copies: 1}, func(old *simulatedSite) {
 		old.Expect(http.StatusAccepted, 0, old.SignUp(0, "ada"), "POST", "/v1/posts", map[string]any{"text": "tea", "publish_at": time.Now().Add(6 * time.Minute)}, nil)
-		out, _ := old.try("doctor")
 		file := filepath.Join(old.dir, "all.gvb")
-		advice{old, out}.has("keeps one copy").run("backup", "all.gvb", file)
+		old.says("backup "+file, "")
 		time.Sleep(7 * time.Minute)
 		openSite(old.T, simcluster.Layout{Nodes: 3}, config.Secret{1}, func(s *simulatedSite) {
 			s.says("restore "+file, "")

@@ -58,9 +58,13 @@
 # any time. Requires --join or --join-token.
 #edge: false
 
-# Number of nodes that store each piece of data. The first node sets it for the whole cluster,
-# and it cannot be changed.
+# Number of nodes that store each piece of data. The first node sets it for the whole cluster;
+# grapevine ring set changes it.
 #copies: 3
+
+# When another node has been down for this long, the rest make up its copies. It can still
+# return. 0 means never. The shortest time of all nodes applies.
+#replace-after: 1h
 
 # The data is split into 2^B partitions. The first node sets this for the whole cluster, and
 # it cannot be changed.

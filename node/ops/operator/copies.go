@@ -29,7 +29,7 @@ func (s *Service) ChangeRing(ctx context.Context, patch apitypes.RingPatch) (api
 	}
 	next := view.Clone()
 	next.AnnounceCopies(patch.Copies)
-	if full := s.lacksRoom(ctx, view, next); full != "" && patch.Copies > view.Cluster().Copies {
+	if full, _ := s.lacksRoom(ctx, view, next); full != "" && patch.Copies > view.Cluster().Copies {
 		return apitypes.Ring{}, social.Errorf(social.Conflict,
 			"node %s lacks the disk space for %d copies; enlarge its disk, or add a node", full.Short(), patch.Copies)
 	}
@@ -117,8 +117,11 @@ func (s *Service) replace(ctx context.Context, id p2p.NodeID) error {
 	if len(remaining) < settled.Cluster().Copies {
 		return errNoSuccessor
 	}
-	if s.lacksRoom(ctx, view, next) != "" {
+	switch full, allAnswered := s.lacksRoom(ctx, view, next); {
+	case full != "":
 		return store.ErrNoSpace
+	case !allAnswered:
+		return store.ErrUnavailable
 	}
 	err := s.cfg.Store.Replace(id)
 	if err == nil {
@@ -129,13 +132,13 @@ func (s *Service) replace(ctx context.Context, id p2p.NodeID) error {
 
 // lacksRoom returns a running node that would need more than half of its available space for the pending changes of
 // next, or "". The other half covers uneven partitions, and leaves room for new data.
-func (s *Service) lacksRoom(ctx context.Context, view, next *ring.View) p2p.NodeID {
+func (s *Service) lacksRoom(ctx context.Context, view, next *ring.View) (full p2p.NodeID, allAnswered bool) {
 	running := slices.DeleteFunc(s.Members(ctx), func(m apitypes.Member) bool { return !health.InRing(m) || !m.Alive })
 	available := map[p2p.NodeID]float64{}
 	var used, partitions float64
 	for _, r := range s.reports(ctx, running, wantPublic, reportTimeout) {
 		if r.Health == nil || r.Load == nil {
-			continue // nothing is known to be available
+			continue
 		}
 		disk := r.Load.Disk
 		available[p2p.NodeID(r.Member.ID)] = disk.FreeBytes - disk.ReserveBytes
@@ -144,11 +147,11 @@ func (s *Service) lacksRoom(ctx context.Context, view, next *ring.View) p2p.Node
 	}
 	mean := func(store.Partition) int64 { return int64(used / max(partitions, 1)) }
 	for _, l := range ring.Loads(ring.Plan(view, next.Settled()), mean) {
-		if l.Takes > 0 && !s.isDown(l.Node) && 2*float64(l.TakesBytes) >= available[l.Node] {
-			return l.Node
+		if free, isKnown := available[l.Node]; isKnown && l.Takes > 0 && 2*float64(l.TakesBytes) >= free {
+			full = l.Node
 		}
 	}
-	return ""
+	return full, len(available) == len(running)
 }
 
 // lacksSpaceFor reports whether a member would have been replaced if the other nodes had the disk space.

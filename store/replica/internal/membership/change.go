@@ -90,7 +90,7 @@ type plan struct {
 }
 
 // newPlan awaits the new owners of each partition. If the partition is to have fewer copies, or this node's disk is
-// to go, it also awaits the owners that remain, or a write could be left on fewer disks than it was.
+// to go, it also awaits the peers that remain, or a write could be left on fewer disks than it was.
 func newPlan(self p2p.NodeID, now, next *ring.Ring) *plan {
 	m, _ := next.View().Member(self)
 	pl := &plan{next: next, awaited: map[p2p.NodeID][]store.Partition{}, departs: m.State == ring.Gone}
@@ -99,7 +99,8 @@ func newPlan(self p2p.NodeID, now, next *ring.Ring) *plan {
 		shrinks := len(next.Owners(p)) < len(now.Owners(p))
 		pl.orphans = pl.orphans || shrinks && len(next.Owners(p)) == 0
 		for _, o := range next.Owners(p) {
-			if !now.Owns(o, p) || shrinks || pl.departs && now.Owns(self, p) {
+			remains := o != self && (shrinks || pl.departs && now.Owns(self, p))
+			if !now.Owns(o, p) || remains {
 				pl.awaited[o] = append(pl.awaited[o], p)
 			}
 		}
