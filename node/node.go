@@ -420,7 +420,7 @@ func (n *Node) startOperator(
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
 		Founding:  n.deps.Founding, SystemClock: n.systemClock, ClockProblem: n.clock.Problem,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
-		AllKnowSteps: n.allKnowSteps, BlockBytes: n.blocks.Bytes, Rows: n.store, Secrets: encrypted,
+		AllKnowSteps: n.allKnowSteps, BlockBytes: n.blocks.Bytes, Rows: n.store, Secrets: encrypted, Hold: restore.Hold,
 	})
 	if after := n.cfg.ReplaceAfter; after > 0 {
 		n.parts.add("replacing nodes", n.onceServing(func(ctx context.Context) { n.operator.ReplaceDown(ctx, after) }))

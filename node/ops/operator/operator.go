@@ -55,7 +55,8 @@ type Config struct {
 		CloseSignUp(ctx context.Context) error
 		RestoredSettings(ctx context.Context) []store.Mutation
 	}
-	// Rows and Secrets are for restoring lost partitions.
+	// Hold, Rows and Secrets are for restoring lost partitions.
+	Hold    func([]store.Entry, time.Time) []store.Entry
 	Rows    store.Rows
 	Secrets Secrets
 	// AllKnowSteps is that of replica.Config.

@@ -10,11 +10,11 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
-	"grapevine/services/transfer/restore"
+	"grapevine/services/transfer/restore/refill"
 	"grapevine/store"
 )
 
-// protoPairs asks an owner for the rows of a partition whose restore.Counterpart is in a lost one. The
+// protoPairs asks an owner for the rows of a partition whose refill.Counterpart is in a lost one. The
 // request is a pairsRequest, and the reply a pairsPage.
 const protoPairs = "node/pairs"
 
@@ -81,7 +81,7 @@ func (s *Service) answerPairs(ctx context.Context, _ p2p.NodeID, encoded []byte)
 	}
 	page, read := pairsPage{Next: pairsCursor{Partition: request.Partition + 1}}, 0
 	visit := func(e store.Entry) bool {
-		if other, ok := restore.Counterpart(e); ok && slices.Contains(request.Lost, int(r.PartitionOf(other.Slot))) {
+		if other, ok := refill.Counterpart(e); ok && slices.Contains(request.Lost, int(r.PartitionOf(other.Slot))) {
 			page.Rows = append(page.Rows, pairRowOf(e))
 		}
 		if read++; len(page.Rows) < maxPairsFound && read < maxPairsRead {
@@ -91,7 +91,7 @@ func (s *Service) answerPairs(ctx context.Context, _ p2p.NodeID, encoded []byte)
 		return false
 	}
 	err := s.cfg.Store.View(ctx, func(v store.View) error {
-		return v.Rows(p, request.After.key(), restore.HasCounterpart, visit)
+		return v.Rows(p, request.After.key(), refill.HasCounterpart, visit)
 	})
 	if err != nil {
 		return nil, &p2p.RemoteError{Code: "unavailable", Message: err.Error()}

@@ -13,7 +13,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/services/transfer/restore"
+	"grapevine/services/transfer/restore/refill"
 	"grapevine/store"
 	"grapevine/store/archive"
 	"grapevine/store/ring"
@@ -34,8 +34,8 @@ func (s *Service) RestoreLost(ctx context.Context, in apitypes.LostRestore) (out
 	case slices.ContainsFunc(in.Partitions, func(p int) bool { return p < 0 || p >= r.Partitions() }):
 		return out, social.InvalidField("partitions", "must be below %d", r.Partitions())
 	}
-	loss := restore.Loss{
-		Rows: s.cfg.Rows, Taken: in.Taken, Now: s.cfg.Now(),
+	loss := refill.Loss{
+		Rows: s.cfg.Rows, Taken: in.Taken, Now: s.cfg.Now(), Hold: s.cfg.Hold,
 		IsLost: func(slot store.Slot) bool { return slices.Contains(in.Partitions, int(r.PartitionOf(slot))) },
 	}
 	switch in.Step {
@@ -62,7 +62,7 @@ func (s *Service) RestoreLost(ctx context.Context, in apitypes.LostRestore) (out
 }
 
 // stageRows stages a block of the backup, and returns how many of its rows come back.
-func (s *Service) stageRows(ctx context.Context, loss restore.Loss, block []byte) (int, error) {
+func (s *Service) stageRows(ctx context.Context, loss refill.Loss, block []byte) (int, error) {
 	saved, err := archive.Rows(block)
 	if err != nil {
 		return 0, social.InvalidField("block", "%v; send the block exactly as it is in the file", err)
@@ -97,7 +97,7 @@ func (s *Service) stageRows(ctx context.Context, loss restore.Loss, block []byte
 // completePairs processes a page of the rows in other partitions whose counterparts are lost. It returns the
 // cursor of the next page, or nil.
 func (s *Service) completePairs(
-	ctx context.Context, r *ring.Ring, loss restore.Loss, in apitypes.LostRestore,
+	ctx context.Context, r *ring.Ring, loss refill.Loss, in apitypes.LostRestore,
 ) (next []byte, _ error) {
 	request := pairsRequest{Lost: in.Partitions}
 	if len(in.After) > 0 && cbor.Unmarshal(in.After, &request.pairsCursor) != nil {
@@ -114,7 +114,7 @@ func (s *Service) completePairs(
 		return nil, err
 	}
 	for _, pair := range page.Rows {
-		other, _ := restore.Counterpart(pair.entry())
+		other, _ := refill.Counterpart(pair.entry())
 		staged, _, err := s.cfg.Store.Held(r.PartitionOf(other.Slot), []store.Key{other})
 		if err != nil {
 			return nil, err
@@ -133,7 +133,7 @@ func (s *Service) completePairs(
 // startRestored has the partitions served, unless a disk has returned meanwhile. It returns the names of the
 // accounts that stay deleted.
 func (s *Service) startRestored(
-	ctx context.Context, r *ring.Ring, loss restore.Loss, in apitypes.LostRestore,
+	ctx context.Context, r *ring.Ring, loss refill.Loss, in apitypes.LostRestore,
 ) (deleted []string, _ error) {
 	if len(in.Vectors) != len(in.Partitions) {
 		return nil, social.InvalidField("vectors", "must have one for each partition")
@@ -176,9 +176,9 @@ func (s *Service) startRestored(
 	return deleted, nil
 }
 
-// settleAccounts is restore.Loss.Settle for the accounts of a staged partition.
+// settleAccounts is refill.Loss.Settle for the accounts of a staged partition.
 func (s *Service) settleAccounts(
-	ctx context.Context, loss restore.Loss, p store.Partition,
+	ctx context.Context, loss refill.Loss, p store.Partition,
 ) (names []string, _ []store.Mutation, _ error) {
 	var accounts []store.Entry
 	err := s.cfg.Store.View(ctx, func(v store.View) error {

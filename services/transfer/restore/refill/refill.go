@@ -1,4 +1,6 @@
-package restore
+// Package refill has the rules for restoring lost partitions into a cluster that is in use. See "Lost partitions" in
+// ../DESIGN.md.
+package refill
 
 import (
 	"context"
@@ -22,6 +24,8 @@ type Loss struct {
 	IsLost func(store.Slot) bool
 	Taken  time.Time // when the backup was made
 	Now    time.Time
+	// Hold is restore.Hold.
+	Hold func([]store.Entry, time.Time) []store.Entry
 }
 
 // partner returns the other row of a source and its reverse index row.
@@ -59,7 +63,7 @@ func (l Loss) Select(ctx context.Context, saved []store.Entry) ([]store.Entry, e
 		}
 		rows = append(rows, e)
 	}
-	return append(schema.RestoreMarks(saved, l.Now), Hold(rows, l.Now)...), nil
+	return append(schema.RestoreMarks(saved, l.Now), l.Hold(rows, l.Now)...), nil
 }
 
 // decidedBy returns the row that exists as long as a relation does, or an account's role.
