@@ -110,7 +110,6 @@ func textOf(e ast.Expr) (string, bool) {
 
 func TestEveryAdvisedCommandIsValid(t *testing.T) {
 	t.Parallel()
-	commands := newParser(t)
 	found := 0
 	for _, dir := range []string{".", "../../node", "../../node/ops/operator", "../../node/ops/health"} {
 		for _, text := range stringLiterals(t, dir) {
@@ -119,7 +118,7 @@ func TestEveryAdvisedCommandIsValid(t *testing.T) {
 					continue
 				}
 				found++
-				if why := whyRejected(commands, command[1]); why != "" {
+				if why := whyRejected(newParser(t), command[1]); why != "" { // a parser remembers its flags
 					t.Errorf("%s: %s: %s", dir, command[0], why)
 				}
 			}

@@ -39,7 +39,7 @@ type Ring struct {
 
 // RingPatch changes the ring.
 type RingPatch struct {
-	Copies int `json:"copies" doc:"How many nodes are to own each partition, 1 to 7."`
+	Copies int `json:"copies" minimum:"1" maximum:"7" doc:"How many nodes are to own each partition."`
 }
 
 // RingRole decides which partitions a node owns.

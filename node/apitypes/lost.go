@@ -19,9 +19,9 @@ type LostRestore struct {
 	Node       string `json:"node,omitempty" maxLength:"128" doc:"From the reply to begin."`
 	Partitions []int  `json:"partitions,omitempty" maxItems:"65536" doc:"From the reply to begin."`
 
-	Block   []byte   `json:"block,omitempty" doc:"For rows: a block of rows of a lost partition."`
-	After   []byte   `json:"after,omitempty" doc:"For pairs: next from the previous reply."`
-	Vectors [][]byte `json:"vectors,omitempty" maxItems:"65536" doc:"For finish: that of each partition in the backup."`
+	Block   string   `json:"block,omitempty" doc:"For rows: a block of rows of a lost partition, in base64."`
+	After   string   `json:"after,omitempty" doc:"For pairs: next from the previous reply."`
+	Vectors []string `json:"vectors,omitempty" maxItems:"65536" doc:"For finish: that of each partition in the backup, in base64."`
 }
 
 // RestoredLoss is the result of restoring lost partitions, or of one step.
@@ -31,5 +31,5 @@ type RestoredLoss struct {
 	Settings   bool     `json:"settings,omitempty" doc:"Whether they hold the community's settings."`
 	Rows       int      `json:"rows" doc:"The rows that come back."`
 	Deleted    []string `json:"deleted,omitempty" doc:"The accounts of the backup that stay deleted."`
-	Next       []byte   `json:"next,omitempty" doc:"For pairs: present until all partitions are read."`
+	Next       string   `json:"next,omitempty" doc:"For pairs: present until all partitions are read."`
 }

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"io"
 	"slices"
@@ -36,7 +37,7 @@ func (c *Client) RestoreLost(
 	in.Node, in.Partitions = sum.Node, sum.Partitions
 	finish, total := in, 0
 	for _, p := range in.Partitions {
-		if saved.vectors[p] == nil {
+		if saved.vectors[p] == "" {
 			return sum, social.Errorf(social.NotFound, "the backup does not have partition %d", p)
 		}
 		finish.Vectors, total = append(finish.Vectors, saved.vectors[p]), total+saved.rows[p]
@@ -65,14 +66,14 @@ func (c *Client) RestoreLost(
 			return nil
 		}
 		rows := in
-		rows.Block = block.Frame
+		rows.Block = base64.StdEncoding.EncodeToString(block.Frame)
 		done, err := step(apitypes.LostRows, rows)
 		if sent, sum.Rows = sent+block.Rows, sum.Rows+done.Rows; progress != nil {
 			progress(sent, total, int64(sum.Rows))
 		}
 		return err
 	})
-	for more := true; more && err == nil; more = in.After != nil {
+	for more := true; more && err == nil; more = in.After != "" {
 		var page RestoredLoss
 		page, err = step(apitypes.LostPairs, in)
 		in.After = page.Next
@@ -95,7 +96,7 @@ func (c *Client) restoreContent(ctx context.Context, block archive.Block) error 
 // outline is what an archive has of each partition.
 type outline struct {
 	header  archive.Header
-	vectors map[int][]byte
+	vectors map[int]string
 	rows    map[int]int
 }
 
@@ -109,7 +110,7 @@ func readOutline(file io.ReadSeeker) (out outline, _ error) {
 		return out, err
 	}
 	defer in.Close()
-	out = outline{in.Header(), map[int][]byte{}, map[int]int{}}
+	out = outline{in.Header(), map[int]string{}, map[int]int{}}
 	for err == nil {
 		var block archive.Block
 		block, err = in.Next()
@@ -120,7 +121,7 @@ func readOutline(file io.ReadSeeker) (out outline, _ error) {
 	}
 	for p := range out.header.Partitions() {
 		if v := in.Vector(store.Partition(p)); v != nil {
-			out.vectors[p] = v.Append(nil)
+			out.vectors[p] = base64.StdEncoding.EncodeToString(v.Append(nil))
 		}
 	}
 	return out, nil

@@ -208,6 +208,8 @@ func (f *surface) named(name string) string {
 	switch name {
 	case "user", "contact_user":
 		return f.ada.ID
+	case "cluster":
+		return f.Nodes[0].Store().Ring().Cluster().ID
 	case "other", "friend", "member":
 		return f.bob.ID
 	case "id", "reply_to", "up_to", "last_read_id", "quote", "post":

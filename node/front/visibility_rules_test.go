@@ -170,7 +170,7 @@ var rules = map[string]rule{
 
 	"get-status": {aggregates: true}, "get-links": {}, "get-overview": {}, "get-history": {}, "list-events": {}, "get-insights": {}, "export-partition": {}, "repair": {}, "backup": {}, "restore": {body: "x"}, "leave": {}, "forget": {},
 	"restore-lost":         {body: `{"step":"begin","cluster":"x","taken":"2020-01-01T00:00:00Z"}`},
-	"change-ring":          {},
+	"change-ring":          {body: `{"copies":3}`},
 	"start-empty":          {},
 	"get-cluster-settings": {}, "change-cluster-settings": {}, "create-join-token": {}, "list-backups": {}, "list-lost-files": {},
 	"revoke-node": {}, "get-secret": {}, "rotate-secret": {}, "finalize-upgrade": {}, "take-over": {body: "x"},

@@ -206,6 +206,7 @@ var bodies = map[string]any{
 	"subscribe-to-blocklist":       social.NewBlocklistSubscription{URL: "https://lists.example/blocks.csv"},
 	"set-blocklist-mode":           social.BlocklistMode{},
 	"apply-blocklist":              social.BlocklistApproval{Token: "0a1b"},
+	"change-ring":                  client.RingPatch{Copies: 3},
 	"restore-lost":                 client.LostRestore{Step: "begin"},
 	"restore-account":              social.AccountRestore{Step: social.RestoreFinish, Account: postID},
 	"release-overdue":              social.OverdueQuery{},

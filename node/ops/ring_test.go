@@ -186,7 +186,7 @@ func TestTheNumberOfCopiesChangesOnceTheOwnersHaveTheData(t *testing.T) {
 			posts = append(posts, s.Post(0, s.SignUp(0, fmt.Sprint("user", i)), "hello"))
 		}
 		for _, wrong := range []int{0, -1, config.MaxCopies + 1} {
-			s.Refused(http.StatusUnprocessableEntity, "must be 1 to")(
+			s.Refused(http.StatusUnprocessableEntity, "copies")(
 				s.Operator().ChangeRing(s.T.Context(), client.RingPatch{Copies: wrong}))
 		}
 		for _, n := range []int{5, 1, 2} {

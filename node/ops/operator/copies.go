@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"grapevine/node/apitypes"
-	"grapevine/node/config"
 	"grapevine/node/ops/health"
 	"grapevine/p2p"
 	"grapevine/services/social"
@@ -20,11 +19,7 @@ import (
 // ChangeRing implements httpapi.Cluster.
 func (s *Service) ChangeRing(ctx context.Context, patch apitypes.RingPatch) (apitypes.Ring, error) {
 	view := s.cfg.Store.RingView()
-	switch {
-	case patch.Copies < 1 || patch.Copies > config.MaxCopies:
-		return apitypes.Ring{}, social.InvalidField("copies", "must be 1 to %d; 3 survives the loss of two disks",
-			config.MaxCopies)
-	case view == nil:
+	if view == nil {
 		return apitypes.Ring{}, store.ErrUnavailable
 	}
 	next := view.Clone()

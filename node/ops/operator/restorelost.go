@@ -2,6 +2,7 @@ package operator
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"slices"
@@ -62,8 +63,8 @@ func (s *Service) RestoreLost(ctx context.Context, in apitypes.LostRestore) (out
 }
 
 // stageRows stages a block of the backup, and returns how many of its rows come back.
-func (s *Service) stageRows(ctx context.Context, loss refill.Loss, block []byte) (int, error) {
-	saved, err := archive.Rows(block)
+func (s *Service) stageRows(ctx context.Context, loss refill.Loss, block string) (int, error) {
+	saved, err := archive.Rows(fromBase64(block))
 	if err != nil {
 		return 0, social.InvalidField("block", "%v; send the block exactly as it is in the file", err)
 	}
@@ -95,39 +96,49 @@ func (s *Service) stageRows(ctx context.Context, loss refill.Loss, block []byte)
 }
 
 // completePairs processes a page of the rows in other partitions whose counterparts are lost. It returns the
-// cursor of the next page, or nil.
+// cursor of the next page, or "".
 func (s *Service) completePairs(
 	ctx context.Context, r *ring.Ring, loss refill.Loss, in apitypes.LostRestore,
-) (next []byte, _ error) {
+) (next string, _ error) {
 	request := pairsRequest{Lost: in.Partitions}
-	if len(in.After) > 0 && cbor.Unmarshal(in.After, &request.pairsCursor) != nil {
-		return nil, social.InvalidField("after", "must be the next of the previous reply")
+	if in.After != "" && cbor.Unmarshal(fromBase64(in.After), &request.pairsCursor) != nil {
+		return "", social.InvalidField("after", "must be the next of the previous reply")
 	}
 	for slices.Contains(in.Partitions, request.Partition) {
 		request.Partition++
 	}
 	if request.Partition < 0 || request.Partition >= r.Partitions() {
-		return nil, nil
+		return "", nil
 	}
 	page, err := s.askPairs(ctx, r.Owners(store.Partition(request.Partition)), request)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	for _, pair := range page.Rows {
 		other, _ := refill.Counterpart(pair.entry())
 		staged, _, err := s.cfg.Store.Held(r.PartitionOf(other.Slot), []store.Key{other})
 		if err != nil {
-			return nil, err
+			return "", err
 		}
 		ms, err := loss.Reconcile(ctx, pair.entry(), store.Entry{Key: other, Row: staged[0]})
 		if err == nil {
 			err = s.cfg.Store.StageWrites(ctx, ms)
 		}
 		if err != nil {
-			return nil, err
+			return "", err
 		}
 	}
-	return cbor.Marshal(page.Next)
+	cursor, err := cbor.Marshal(page.Next)
+	return base64.StdEncoding.EncodeToString(cursor), err
+}
+
+// fromBase64 returns nil for a text that is not base64, which no decoder accepts.
+func fromBase64(text string) []byte {
+	b, err := base64.StdEncoding.DecodeString(text)
+	if err != nil {
+		return nil
+	}
+	return b
 }
 
 // startRestored has the partitions served, unless a disk has returned meanwhile. It returns the names of the
@@ -146,7 +157,7 @@ func (s *Service) startRestored(
 	}
 	from := map[store.Partition]*causal.Vector{}
 	for i, p := range in.Partitions {
-		if from[store.Partition(p)], _, err = causal.ConsumeVector(in.Vectors[i]); err != nil {
+		if from[store.Partition(p)], _, err = causal.ConsumeVector(fromBase64(in.Vectors[i])); err != nil {
 			return nil, social.InvalidField("vectors", "%v; send them as they are in the file", err)
 		}
 		if !slices.Contains(lost, store.Partition(p)) {
