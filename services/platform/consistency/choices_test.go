@@ -14,7 +14,7 @@ import (
 var choices = map[string]int{
 	"consistency.Brief":           6,
 	"consistency.Confirm":         24,
-	"consistency.Everyone":        32,
+	"consistency.Everyone":        33,
 	"consistency.FromAll":         2,
 	"consistency.GetConfirmed":    15,
 	"consistency.Latest":          13,
