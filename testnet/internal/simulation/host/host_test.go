@@ -262,12 +262,16 @@ var knownSchedules = map[string]simulation.Schedule{
 		slices.Repeat([]simulation.Action{{Kind: "read", Node: 1, Session: 1, Row: 1, After: 2 * time.Millisecond}}, 100),
 	)...),
 	"drop-marks-early": onNodes(3, slices.Concat(fetchRemovalsFirst(1, 2), fetchRemovalsFirst(2, 1))...),
-	// An isolated node has writes that no other has, and its weight is then reduced to almost
-	// nothing.
-	"drop-copy-early": onNodes(4, slices.Concat(
+	// An isolated node has writes that no other has. Its partitions move to new nodes, which then have no room for them.
+	"drop-copy-early": onNodes(3, slices.Concat(
 		[]simulation.Action{{Kind: "partition", N: 1, After: time.Second}},
 		putAll(2),
-		[]simulation.Action{{Kind: "reweigh", Node: 1, N: 1, After: 5 * time.Second}, {Kind: "heal", After: 10 * time.Second}},
+		slices.Repeat([]simulation.Action{{Kind: "join", After: 5 * time.Second}}, 3),
+		[]simulation.Action{
+			{Kind: "full-disk", Node: 2, After: 10 * time.Second}, {Kind: "full-disk", Node: 3},
+			{Kind: "full-disk", Node: 4}, {Kind: "full-disk", Node: 5}, {Kind: "full-disk", Node: 6},
+			{Kind: "heal"}, {Kind: "quiet", N: 20},
+		},
 	)...),
 }
 
