@@ -262,15 +262,14 @@ var knownSchedules = map[string]simulation.Schedule{
 		slices.Repeat([]simulation.Action{{Kind: "read", Node: 1, Session: 1, Row: 1, After: 2 * time.Millisecond}}, 100),
 	)...),
 	"drop-marks-early": onNodes(3, slices.Concat(fetchRemovalsFirst(1, 2), fetchRemovalsFirst(2, 1))...),
-	// An isolated node has writes that no other has. Its partitions move to new nodes, which then have no room for them.
+	// An isolated node has writes that no other has. Its weight is almost nothing, so a new node displaces it.
 	"drop-copy-early": onNodes(3, slices.Concat(
-		[]simulation.Action{{Kind: "partition", N: 1, After: time.Second}},
+		[]simulation.Action{{Kind: "reweigh", Node: 1, N: 1}, {Kind: "partition", N: 1, After: 10 * time.Second}},
 		putAll(2),
-		slices.Repeat([]simulation.Action{{Kind: "join", After: 5 * time.Second}}, 3),
 		[]simulation.Action{
+			{Kind: "join", After: 5 * time.Second},
 			{Kind: "full-disk", Node: 2, After: 10 * time.Second}, {Kind: "full-disk", Node: 3},
-			{Kind: "full-disk", Node: 4}, {Kind: "full-disk", Node: 5}, {Kind: "full-disk", Node: 6},
-			{Kind: "heal"}, {Kind: "quiet", N: 20},
+			{Kind: "full-disk", Node: 4}, {Kind: "heal"}, {Kind: "quiet", N: 20},
 		},
 	)...),
 }
