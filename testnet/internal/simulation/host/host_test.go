@@ -263,13 +263,14 @@ var knownSchedules = map[string]simulation.Schedule{
 	)...),
 	"drop-marks-early": onNodes(3, slices.Concat(fetchRemovalsFirst(1, 2), fetchRemovalsFirst(2, 1))...),
 	// An isolated node has writes that no other has. Its weight is almost nothing, so a new node displaces it.
+	// The owners are slow to fetch those writes.
 	"drop-copy-early": onNodes(3, slices.Concat(
 		[]simulation.Action{{Kind: "reweigh", Node: 1, N: 1}, {Kind: "partition", N: 1, After: 10 * time.Second}},
 		putAll(2),
 		[]simulation.Action{
 			{Kind: "join", After: 5 * time.Second},
-			{Kind: "full-disk", Node: 2, After: 10 * time.Second}, {Kind: "full-disk", Node: 3},
-			{Kind: "full-disk", Node: 4}, {Kind: "heal"}, {Kind: "quiet", N: 20},
+			{Kind: "slow-disk", Node: 2, N: 3000, After: 10 * time.Second}, {Kind: "slow-disk", Node: 3, N: 3000},
+			{Kind: "slow-disk", Node: 4, N: 3000}, {Kind: "heal"}, {Kind: "quiet", N: 20},
 		},
 	)...),
 }
