@@ -375,7 +375,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Indexed: schema.Indexed, Cached: cached, Defaults: schema.Defaults, Stamp: schema.Stamp, Admit: n.version.Admit, Coordinated: n.coordinated,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
-		Indexes: schema.Indexes(), AllHaveIndexes: n.allHaveIndexes, AllKnowSteps: n.allKnowSteps,
+		Indexes: schema.Indexes(), AllHaveIndexes: n.allHaveIndexes, Finalized: n.allKnowSteps,
 		Stages: fanout.Stages(), Rules: rules.Version,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})

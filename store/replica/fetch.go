@@ -106,18 +106,6 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 	}
 }
 
-// yield gives priority to client writes: while there are any, it pauses for as long as the last
-// page took, up to maxYield.
-func (s *Store) yield(ctx context.Context, began time.Time) {
-	idle := time.Since(s.started) - time.Duration(s.lastLocal.Load())
-	if len(s.queue) > 0 || idle < time.Second {
-		sleep(ctx, min(time.Since(began), maxYield))
-	}
-}
-
-// maxYield is the maximum pause after a page.
-const maxYield = 250 * time.Millisecond
-
 // errPruned is returned for dots that a peer has applied but no longer logs.
 var errPruned = errors.New("replica: a snapshot must come first")
 

@@ -1,37 +1,22 @@
 package replica
 
 import (
-	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"sync"
-	"time"
 
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/fault"
-	"grapevine/store/replica/internal/wire"
-	"grapevine/store/ring"
-)
-
-const (
-	proofRetry = 250 * time.Millisecond
-	proofWait  = 2 * time.Second // for a write that no other node can coordinate meanwhile
-	// seenDelay is how long a member waits before it reports a replica's highest known dots, since
-	// messages that the replica sent before it stopped may still be in a buffer.
-	seenDelay = 300 * time.Millisecond
 )
 
 // identity is the incarnation under which this node writes.
 type identity struct {
 	replica causal.Replica
-	// proven reports whether the disk has every dot that the incarnation has used, which
-	// means that no other member knows a later one. For a disk that was copied or
-	// restored from a backup this is false.
+	// proven reports whether the disk is known to have every dot that the incarnation has used (witness.go).
 	proven bool
 }
 
@@ -81,6 +66,9 @@ func (s *Store) loadIdentity() error {
 		if err != nil {
 			return err
 		}
+		if s.lastStop, err = readStop(snapshot, id.replica); err != nil {
+			return err
+		}
 		at, _, err := snapshot.Get(metaKey(metaClock))
 		if len(at) == 8 {
 			floor = hlc.Timestamp(binary.BigEndian.Uint64(at))
@@ -100,7 +88,7 @@ func (s *Store) loadIdentity() error {
 		}
 	}
 	s.identity.set(id)
-	s.awaitingProof.Store(!id.proven)
+	s.awaitingProof.Store(s.lastStop.witness != "")
 	return nil
 }
 
@@ -169,133 +157,4 @@ func (s *Store) checkUsed(peer p2p.NodeID, p store.Partition, theirs *causal.Vec
 	if theirs.Max(r) > s.partitions[p].used(r) {
 		s.rolledBack(r, peer, p)
 	}
-}
-
-// seenRequest asks a peer for the highest sequence numbers that it knows of a replica.
-type seenRequest struct {
-	Replica causal.Replica `cbor:"1,keyasint"`
-	Ring    uint64         `cbor:"2,keyasint"`
-}
-
-// seenReply has the highest known sequence numbers, for the partitions in which there are
-// any.
-type seenReply struct {
-	Ring       uint64            `cbor:"1,keyasint"`
-	Partitions []store.Partition `cbor:"2,keyasint,omitempty"`
-	Highest    []uint64          `cbor:"3,keyasint,omitempty"`
-}
-
-func (s *Store) handleSeen(ctx context.Context, _ p2p.NodeID, request seenRequest) (seenReply, error) {
-	if !sleep(ctx, seenDelay) {
-		return seenReply{}, ctx.Err()
-	}
-	if err := s.do(ctx, barrier(make(chan error, 1))); err != nil {
-		return seenReply{}, err
-	}
-	reply := seenReply{Ring: s.placement.Load().ring.Digest()}
-	for i, p := range s.partitions {
-		p.mu.Lock()
-		most := p.vector.Max(request.Replica)
-		p.mu.Unlock()
-		if most > 0 {
-			reply.Partitions = append(reply.Partitions, store.Partition(i))
-			reply.Highest = append(reply.Highest, most)
-		}
-	}
-	return reply, nil
-}
-
-// barrier is work without effect. It is done when everything queued before it is done.
-type barrier chan error
-
-func (b barrier) size() int64            { return 0 }
-func (b barrier) add(*engineBatch) error { return nil }
-func (b barrier) finish(err error)       { b <- err }
-func (b barrier) wait() error            { return <-b }
-
-// runProof asks all other members whether they know later dots of this incarnation than the disk
-// has. Until all have answered, the next write starts a new incarnation.
-func (s *Store) runProof() {
-	select {
-	case <-s.known:
-	case <-s.ctx.Done():
-		return
-	}
-	asked := map[p2p.NodeID]bool{}
-	for {
-		id := s.identity.now()
-		if id.proven {
-			return
-		}
-		if s.askForProof(id.replica, asked) {
-			s.identity.prove(id.replica)
-			return
-		}
-		if !sleep(s.ctx, proofRetry) {
-			return
-		}
-	}
-}
-
-// askForProof asks the reachable members that have not confirmed the identity yet. It reports
-// whether all other members have confirmed it. If there are no other members it returns false,
-// since the disk may date from before they joined.
-func (s *Store) askForProof(r causal.Replica, asked map[p2p.NodeID]bool) bool {
-	silent, dead, confirmed := 0, 0, 0
-	for _, m := range s.placement.Load().ring.View().Members() {
-		switch {
-		case m.Node == s.cfg.Self || m.State == ring.Gone:
-		case asked[m.Node]:
-			confirmed++
-		case !s.alive(m.Node):
-			dead++
-		case s.confirmsIdentity(r, m.Node):
-			asked[m.Node] = true
-			confirmed++
-		default:
-			silent++
-		}
-	}
-	s.awaitingProof.Store(silent > 0 && time.Since(s.started) < silenceTimeout)
-	return silent == 0 && dead == 0 && confirmed > 0
-}
-
-// confirmsIdentity asks one member to confirm the identity. If the member has a different ring
-// view, it may know of members that this node does not, so the views are exchanged and the member
-// is asked again.
-func (s *Store) confirmsIdentity(r causal.Replica, peer p2p.NodeID) bool {
-	ctx, cancel := context.WithTimeout(s.ctx, digestTimeout)
-	defer cancel()
-	var reply seenReply
-	request := seenRequest{Replica: r, Ring: s.placement.Load().ring.Digest()}
-	if err := s.call(ctx, peer, protoSeen, request, &reply); err != nil || len(reply.Partitions) != len(reply.Highest) {
-		return false
-	}
-	if reply.Ring != request.Ring {
-		_ = s.membership.Exchange(s.ctx, peer) // if it fails the peer is asked again
-		return false
-	}
-	for i, p := range reply.Partitions {
-		if int(p) < len(s.partitions) && reply.Highest[i] > s.partitions[p].used(r) {
-			s.rolledBack(r, peer, p)
-			return false
-		}
-	}
-	return true
-}
-
-// awaitProof delays a write while a reachable member has not answered. If another owner is
-// reachable, it returns wire.ErrNotServing, so that the other owner coordinates the write. It does
-// not wait for unreachable members.
-func (s *Store) awaitProof(ctx context.Context, p store.Partition) error {
-	deadline := time.Now().Add(proofWait)
-	for !s.identity.now().proven && s.awaitingProof.Load() && time.Now().Before(deadline) {
-		if slices.ContainsFunc(s.placement.Load().sets[p].owners, s.alive) {
-			return wire.ErrNotServing
-		}
-		if !sleep(ctx, 10*time.Millisecond) {
-			return ctx.Err()
-		}
-	}
-	return nil
 }

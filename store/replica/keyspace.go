@@ -23,6 +23,7 @@ const (
 // The names in spaceMeta.
 const (
 	metaReplica = "replica" // this incarnation, 8 bytes
+	metaStop    = "stop"    // the last orderlyStop
 	metaClock   = "clock"   // highest timestamp issued, 8 bytes
 	metaView    = "ring"    // the ring view
 	metaIndexed = "indexed" // the families that are completely indexed, one byte each, and publicIndexed

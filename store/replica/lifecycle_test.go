@@ -433,20 +433,6 @@ func TestRestoredDiskReusesNoDot(t *testing.T) {
 	}
 }
 
-func TestARestartAmongReachablePeersKeepsTheIncarnation(t *testing.T) {
-	simulate(t, 3, lan, func(c *cluster) {
-		c.fill(30, "v")
-		before := c.on(id(0)).Replica()
-		c.crash(id(0))
-		c.start(id(0))
-		c.settle()
-		c.fill(30, "w")
-		if c.on(id(0)).Replica() != before {
-			t.Error("the incarnation changed")
-		}
-	})
-}
-
 // TestEmptyDiskDoesNotServeReads checks that a node with an empty disk does not report rows as
 // absent while it is alone.
 func TestEmptyDiskDoesNotServeReads(t *testing.T) {

@@ -14,9 +14,10 @@ import (
 // record is the durable state of a partition besides its rows and its log of dots. It is
 // immutable once installed; an engine batch modifies a copy.
 type record struct {
-	// base has the dots whose log entries were dropped. It is closed: it also has the
-	// births that its dots ended (stability.go explains why).
-	base *causal.Vector
+	// base has the dots whose log entries were dropped. It is closed: the births that its
+	// dots ended are in it, or in overdue (stability.go explains why).
+	base    *causal.Vector
+	overdue overdue
 	// last is the highest dot that this node used here before it dropped its copy, so
 	// that no dot is used twice if it stores the partition again.
 	last causal.Dot
@@ -73,12 +74,14 @@ type wireRecord struct {
 	After     []byte        `cbor:"8,keyasint,omitempty"`
 	Inherited []byte        `cbor:"9,keyasint,omitempty"`
 	HadHints  bool          `cbor:"10,keyasint,omitempty"`
+	Overdue   []byte        `cbor:"11,keyasint,omitempty"`
 }
 
 func (r *record) encode() []byte {
 	w := wireRecord{
 		Base: r.base.Append(nil), Last: causal.AppendDot(nil, r.last),
 		Complete: r.complete, Dropping: r.dropping, Hinted: r.hinted, HadHints: r.hadHints,
+		Overdue: r.overdue.encode(),
 	}
 	if sn := r.snapshot; sn != nil {
 		w.Stable, w.Phase, w.After = sn.stable.Append(nil), sn.phase, sn.after
@@ -100,6 +103,9 @@ func decodeRecord(b []byte) (*record, error) {
 		return nil, err
 	}
 	if r.last, _, err = causal.ConsumeDot(w.Last); err != nil {
+		return nil, err
+	}
+	if r.overdue, err = decodeOverdue(w.Overdue); err != nil {
 		return nil, err
 	}
 	if w.Inherited != nil {

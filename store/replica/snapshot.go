@@ -27,9 +27,10 @@ type snapshotRequest struct {
 // context of that state.
 type snapshotReply struct {
 	Context []byte   `cbor:"1,keyasint"`
-	Base    []byte   `cbor:"2,keyasint"` // the sender's base, on the first page
-	Rows    [][]byte `cbor:"3,keyasint"` // key, row
-	Last    []byte   `cbor:"4,keyasint"` // the page covers all keys up to this one; empty for all
+	Base    []byte   `cbor:"2,keyasint"`           // the sender's base, on the first page
+	Rows    [][]byte `cbor:"3,keyasint"`           // key, row
+	Last    []byte   `cbor:"4,keyasint"`           // the page covers all keys up to this one; empty for all
+	Overdue []byte   `cbor:"5,keyasint,omitempty"` // that of the sender's record
 }
 
 // handleSnapshot collects a page. Like handleFetch, it reads the context before the rows.
@@ -40,7 +41,7 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 	p := s.partitions[request.Partition]
 	rec := p.record()
 	mine, generation := p.context()
-	reply := snapshotReply{Context: mine.Append(nil)}
+	reply := snapshotReply{Context: mine.Append(nil), Overdue: rec.overdue.encode()}
 	if len(request.Stable) > 0 {
 		stable, _, err := causal.ConsumeVector(request.Stable)
 		if err != nil {
@@ -122,7 +123,11 @@ func (s *Store) takeSnapshot(ctx context.Context, peer p2p.NodeID, id store.Part
 		}
 		s.metrics.fetchedBytes.Add(float64(w.bytes))
 		transfer.Add(len(w.rows), w.bytes)
-		s.yield(ctx, began)
+		if s.placement.Load().own[id] {
+			s.yield(ctx, began)
+		} else {
+			s.Pace(ctx, began) // the owners serve meanwhile
+		}
 		if len(w.reached) == 0 {
 			break // maintenance may have finished it already, and the next turn would begin another
 		}
@@ -137,6 +142,11 @@ func (s *Store) snapshotPage(ctx context.Context, peer p2p.NodeID, request snaps
 	if err := s.call(ctx, peer, protoSnapshot, request, &reply); err != nil {
 		return nil, err
 	}
+	return s.readSnapshotPage(request, reply)
+}
+
+// readSnapshotPage decodes a page and checks that it answers the request.
+func (s *Store) readSnapshotPage(request snapshotRequest, reply snapshotReply) (*snapshotPage, error) {
 	w := &snapshotPage{partition: request.Partition, after: request.After, last: reply.Last, done: make(chan error, 1)}
 	var err error
 	if w.theirs, _, err = causal.ConsumeVector(reply.Context); err != nil {
@@ -150,6 +160,12 @@ func (s *Store) snapshotPage(ctx context.Context, peer p2p.NodeID, request snaps
 		return nil, err
 	}
 	if !w.theirs.Covers(w.stable) || len(w.last) > 0 && bytes.Compare(w.last, w.after) <= 0 {
+		return nil, wire.ErrMalformed
+	}
+	if w.overdue, err = decodeOverdue(reply.Overdue); err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(w.overdue, func(t touched) bool { return s.partitionOf(t.key.Slot) != request.Partition }) {
 		return nil, wire.ErrMalformed
 	}
 	if w.rows, w.bytes, err = readRows(request.Partition, reply.Rows, s.partitionOf); err != nil {
@@ -189,6 +205,7 @@ type snapshotPage struct {
 	after     []byte // the page begins after this engine key
 	last      []byte // and ends with this one; empty for the end of the partition
 	rows      []store.Entry
+	overdue   overdue
 	bytes     int64
 	rowsOnly  bool   // for a repair, which merges rows and nothing else
 	reached   []byte // set by the work: all keys up to this one are done; empty for all
@@ -239,8 +256,22 @@ func (w *snapshotPage) add(eb *engineBatch) error {
 	if len(local) == 0 && len(remote) == 0 {
 		done = reached
 	}
-	if w.reached = done; !w.rowsOnly {
-		w.progress(eb, done)
+	if w.reached = done; w.rowsOnly {
+		return nil
+	}
+	w.progress(eb, done)
+	return w.markOverdue(eb)
+}
+
+// markOverdue ends the births that the sender's base has ended but lacks. One that has reached the sender
+// since has no mark in its row any more.
+func (w *snapshotPage) markOverdue(eb *engineBatch) error {
+	rec, ctx := eb.record(w.partition), eb.context(w.partition)
+	for _, t := range w.overdue {
+		rec.overdue = rec.overdue.with(t.key, t.ended[0])
+		if err := eb.merge(t.key, ctx, crdt.Row{Removed: t.ended}, causal.Nothing{}); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/p2p"
 	"grapevine/store"
 )
 
@@ -35,6 +37,33 @@ func (s *Store) finishSnapshot(ctx context.Context, id store.Partition) error {
 	return nil
 }
 
+// abandonSnapshot ends an interrupted snapshot if no owner has its writes any more, since nothing would resume it.
+// The rows that it has brought are then ahead of the vector, which a repair evens out.
+func (s *Store) abandonSnapshot(id store.Partition) error {
+	p := s.partitions[id]
+	if !p.fetching.TryLock() {
+		return nil
+	}
+	defer p.fetching.Unlock()
+	if !s.isSnapshotLost(id) {
+		return nil
+	}
+	p.setSuspect(true)
+	return s.do(s.ctx, &snapshotCleanup{partition: id, abandon: true, done: make(chan error, 1)})
+}
+
+func (s *Store) isSnapshotLost(id store.Partition) bool {
+	peers := s.placement.Load().sets[id].peers
+	if slices.ContainsFunc(peers, func(peer p2p.NodeID) bool { return !s.alive(peer) }) {
+		return false
+	}
+	p := s.partitions[id]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	mayHaveMore := func(peer p2p.NodeID) bool { return p.theirs[peer] == nil || !p.vector.Covers(p.theirs[peer]) }
+	return p.ready() && !slices.ContainsFunc(peers, mayHaveMore)
+}
+
 // cleanupChunk is the maximum number of keys that one snapshotCleanup processes.
 const cleanupChunk = 2048
 
@@ -43,6 +72,7 @@ const cleanupChunk = 2048
 // deleted, since owners that have seen the same writes must store the same bytes.
 type snapshotCleanup struct {
 	partition store.Partition
+	abandon   bool // it gives up the pages that are missing
 	done      chan error
 }
 
@@ -52,7 +82,8 @@ func (w *snapshotCleanup) wait() error      { return <-w.done }
 
 func (w *snapshotCleanup) add(eb *engineBatch) error {
 	sn := eb.peek(w.partition).snapshot
-	if !sn.canFinish(eb.s.partitions[w.partition].vector) { // only the applier changes the vector
+	vector := eb.s.partitions[w.partition].vector // only the applier changes it
+	if sn == nil || !w.abandon && !sn.canFinish(vector) {
 		return nil
 	}
 	if sn.phase == copying {

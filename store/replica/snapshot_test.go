@@ -114,6 +114,20 @@ func TestAnInterruptedSnapshotEndsWhenItsWritesComeFromALog(t *testing.T) {
 	})
 }
 
+func TestAnInterruptedSnapshotEndsWhenItsWritesAreOnNoDisk(t *testing.T) {
+	simulate(t, 3, lan, func(c *cluster) {
+		written := c.interruptSnapshot(func() { c.write(context.Background(), id(0), put(key(0, "z"), "lost")) })
+		c.nodes[id(0)].db = memdb.New()
+		c.start(id(0))
+		c.settle()
+		c.serves(written)
+		c.quiet()
+		if _, _, ok := c.on(id(2)).Copy(0); !ok {
+			t.Error("the change feed cannot read the copy")
+		}
+	})
+}
+
 // A node that has clients pauses after each page. Maintenance runs during some of those pauses.
 func TestABusyNodeTakesOneSnapshotOfEachPartition(t *testing.T) {
 	const bits, filled = 6, 63

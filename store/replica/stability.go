@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"errors"
 	"math/rand/v2"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/store"
 	"grapevine/store/fault"
+	"grapevine/store/replica/internal/wire"
 )
 
 const (
@@ -56,6 +58,9 @@ func (s *Store) needsMaintenance(id store.Partition, now time.Time) bool {
 	if !s.stores(id) || p.rec.dropping || rest {
 		return p.rec.dropping || rest || !p.vector.Empty() || p.stats.rows > 0 || p.rec.complete
 	}
+	if p.rec.snapshot != nil && p.ready() {
+		return true
+	}
 	if p.suspect && p.ready() && now.Sub(p.added) >= pruneQuiet {
 		return true
 	}
@@ -71,6 +76,8 @@ func (s *Store) maintainPartition(id store.Partition, mayRepair bool) error {
 		return s.finishDrop(s.ctx, id)
 	case p.canFinishSnapshot():
 		return s.finishSnapshot(s.ctx, id)
+	case p.record().snapshot != nil:
+		return s.abandonSnapshot(id)
 	}
 	if err := s.prune(id); err != nil || !mayRepair || !s.partitions[id].isSuspect() {
 		return err
@@ -121,7 +128,8 @@ func (s *Store) prune(id store.Partition) error {
 //
 // The base stays closed: a dot moves only if the births that it ended are in the base or move with
 // it. Otherwise a node that receives the base with a snapshot could later receive such a birth and
-// would not know that it has ended.
+// would not know that it has ended. But a birth that has not arrived may never do so, and would keep
+// every later put of its row in the log. It is listed as overdue instead.
 type pruneWork struct {
 	partition store.Partition
 	stable    *causal.Vector
@@ -137,6 +145,7 @@ func (w *pruneWork) wait() error      { return <-w.done }
 type logEntry struct {
 	dot   causal.Dot
 	ended []causal.Dot
+	value []byte // as stored; set only if it ended a birth that has not arrived
 }
 
 func (w *pruneWork) add(eb *engineBatch) error {
@@ -145,6 +154,10 @@ func (w *pruneWork) add(eb *engineBatch) error {
 		return nil
 	}
 	entries, err := w.collect(eb)
+	if err != nil {
+		return err
+	}
+	late, err := w.listOverdue(eb, entries)
 	if err != nil {
 		return err
 	}
@@ -157,9 +170,36 @@ func (w *pruneWork) add(eb *engineBatch) error {
 		eb.out.Delete(eb.keep(appendDotKey(eb.bytes, w.partition, e.dot)))
 		rec.base.Add(e.dot)
 	}
+	rec.overdue = late.outside(rec.base)
 	eb.statsDelta(w.partition).logged -= len(moving)
 	w.pruned = len(moving)
 	return nil
+}
+
+// listOverdue moves the births that have not arrived from the entries to the record's list, which it returns.
+func (w *pruneWork) listOverdue(eb *engineBatch, entries []logEntry) (overdue, error) {
+	late, vector := eb.peek(w.partition).overdue, eb.s.partitions[w.partition].vector
+	for i := range entries {
+		e := &entries[i]
+		if e.value == nil || !eb.s.cfg.Finalized() { // the previous release does not know the list
+			continue
+		}
+		rows, err := consumeTouched(e.value, new(wire.KeyList))
+		if err != nil {
+			return nil, err
+		}
+		e.ended = nil
+		for _, row := range rows {
+			for _, birth := range row.ended {
+				if vector.Contains(birth) || len(late) >= maxOverdue {
+					e.ended = append(e.ended, birth)
+				} else {
+					late = late.with(row.key, birth)
+				}
+			}
+		}
+	}
+	return late, nil
 }
 
 // collect returns the stable entries of the log, up to pruneChunk. It reads only those that may
@@ -201,6 +241,9 @@ func (w *pruneWork) read(eb *engineBatch, entries []logEntry, replica causal.Rep
 			e.ended = append(e.ended, ended...)
 			return nil
 		})
+		if !e.endsWithin(eb.s.partitions[w.partition].vector) {
+			e.value = bytes.Clone(value)
+		}
 		entries = append(entries, e)
 		return failed == nil
 	})

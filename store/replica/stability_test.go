@@ -18,12 +18,13 @@ type unclosable struct{ store.Engine }
 
 func (unclosable) Close() error { return nil }
 
-// The second of three writes ends a birth that has not arrived.
+// The second of three writes ends a birth that has not arrived. The previous release cannot list it as overdue.
 func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
+	upgrading := func(c *Config) { c.Finalized = func() bool { return false } }
 	for _, restarted := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			engine := unclosable{memdb.New()}
-			s, stop := founder(t, engine)
+			s, stop := founder(t, engine, upgrading)
 			defer func() { stop() }()
 			dot := func(seq uint64) causal.Dot { return causal.Dot{Replica: 1, Seq: seq} }
 			late := causal.Dot{Replica: 2, Seq: 1}
@@ -54,7 +55,7 @@ func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
 			push(dot(2), crdt.Row{Removed: []causal.Dot{late}})
 			if restarted {
 				stop()
-				s, stop = founder(t, engine)
+				s, stop = founder(t, engine, upgrading)
 			}
 			push(dot(3), crdt.Row{}.Put(dot(3), 1, nil))
 			want := causal.NewVector()
@@ -66,6 +67,57 @@ func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestALostBirthKeepsNoLaterWriteInTheLogAndStaysEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		push := func(s *Store, d causal.Dot, change crdt.Row) {
+			b := batch{coordinator: "node-b", ring: s.Ring().Digest()}
+			b.deltas = []delta{{dot: d, time: 1, rows: []store.Entry{{Row: change}}}}
+			if _, err := s.handlePush(t.Context(), "node-b", b.append(nil)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		engine := unclosable{memdb.New()}
+		sender, stop := founder(t, engine)
+		lost := causal.Dot{Replica: 2, Seq: 1}
+		first := crdt.Row{}.Put(lost, 1, nil)
+		row := first
+		for seq := range uint64(10) {
+			d := causal.Dot{Replica: 1, Seq: seq + 1}
+			row = row.Put(d, 1, nil)
+			push(sender, d, row)
+		}
+		if err := sender.prune(0); err != nil || sender.Status()[0].Log != 0 {
+			t.Errorf("%d writes stay in the log: %v", sender.Status()[0].Log, err)
+		}
+		stop()
+		sender, stop = founder(t, engine)
+		defer stop()
+		push(sender, lost, first) // which removes its mark
+
+		receiver, stopReceiver := founder(t, memdb.New())
+		defer stopReceiver()
+		reply, err := sender.handleSnapshot(t.Context(), "node-b", snapshotRequest{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		page, err := receiver.readSnapshotPage(snapshotRequest{}, reply)
+		if err == nil {
+			err = receiver.do(t.Context(), page)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		push(receiver, lost, first)
+		rows, err := receiver.GetMany(t.Context(), []store.Key{{}})
+		if err != nil || len(rows[0].Births) != 1 {
+			t.Errorf("after a snapshot, the row should have only its last birth: %+v, %v", rows, err)
+		}
+		if err := sender.prune(0); err != nil || len(sender.partitions[0].record().overdue) != 0 {
+			t.Errorf("a stable birth is still overdue: %v", err)
+		}
+	})
 }
 
 // founder opens a store that is the only member of its ring.

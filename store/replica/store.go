@@ -50,8 +50,8 @@ type Config struct {
 	// Edge means that the node stays out of the ring and holds no hints: it only forwards requests
 	// to owners. It has no effect on a node that is already a member.
 	Edge bool
-	// AllKnowSteps reports whether all nodes can prepare for a new weight, zone or number of copies; default always.
-	AllKnowSteps func() bool
+	// Finalized reports whether no node can run the previous release any more; default always.
+	Finalized func() bool
 
 	// Indexed reports whether ScanIndex supports a family.
 	Indexed func(store.Family) bool
@@ -130,7 +130,9 @@ type Store struct {
 	metrics *metrics
 
 	identity      identities
-	awaitingProof atomic.Bool // a reachable member has not yet confirmed the identity
+	lastStop      orderlyStop
+	awaitingProof atomic.Bool // its witness is reachable, and has not answered yet
+	witnessed     witnessed
 
 	*changeLog
 	membership *membership.Manager
@@ -163,6 +165,7 @@ type Store struct {
 	refusals      refusals
 	heartbeat     heartbeat
 	outages       outages
+	pauses        pauses
 
 	topologyChanged atomic.Int64  // time from the start to the last change of the ring or of reachability
 	peerLost        atomic.Int64  // time from the start to when a member last became unreachable
@@ -212,7 +215,7 @@ func Open(cfg Config) (*Store, error) {
 	s.membership, err = membership.Open(s.ctx, membership.Config{
 		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge,
 		Transport: s.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members, Malformed: s.malformed, Log: cfg.Log,
-		AllKnowSteps: cfg.AllKnowSteps,
+		AllKnowSteps: cfg.Finalized,
 	})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("replica: %w", err), s.links.Close(), s.publisher.Close())
@@ -253,8 +256,8 @@ func (c *Config) setDefaults() {
 	if c.AllHaveIndexes == nil {
 		c.AllHaveIndexes = func() bool { return true }
 	}
-	if c.AllKnowSteps == nil {
-		c.AllKnowSteps = func() bool { return true }
+	if c.Finalized == nil {
+		c.Finalized = func() bool { return true }
 	}
 	if c.Stamp == nil {
 		c.Stamp = func(store.Key) uint64 { return 0 }
@@ -278,6 +281,7 @@ func (c *Config) setDefaults() {
 func (s *Store) Close() error {
 	s.cancel()
 	s.done.Wait()
+	s.recordStop()
 	return errors.Join(s.subscriber.Close(), s.publisher.Close(), s.links.Close(), s.membership.Close())
 }
 
@@ -300,6 +304,8 @@ func (s *Store) register() {
 	handle(s, protoSnapshot, s.handleSnapshot)
 	handle(s, protoProgress, s.handleProgress)
 	handle(s, protoSeen, s.handleSeen)
+	handle(s, protoStopped, s.handleStopped)
+	handle(s, protoStarted, s.handleStarted)
 	handle(s, protoCompare, s.handleCompare)
 	handle(s, protoRead, unlessDraining(s, s.handleRead))
 	handle(s, protoLookup, unlessDraining(s, s.handleLookup))

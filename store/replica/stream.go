@@ -28,6 +28,9 @@ func (s *Store) openStream() (err error) {
 	})
 	// Only the applier appends, and Close is waiting for it.
 	s.publisher, err = stream.NewPublisher(s.cfg.Self, streamHost{s}, s.cfg.Broadcaster, func(fn func(context.Context)) { s.done.Go(func() { fn(s.ctx) }) })
+	if isNewDisk := s.identity.now().proven; err == nil && !isNewDisk {
+		s.publisher.Restarted()
+	}
 	return err
 }
 

@@ -74,6 +74,8 @@ type Publisher struct {
 	sending   bool   // run is running
 
 	lastWithdrawal time.Time
+	// earlierLeases is when the leases from before a restart have ended. Their holders are unknown.
+	earlierLeases time.Time
 }
 
 // publication is a partition whose changes are being published.
@@ -100,6 +102,9 @@ func NewPublisher(self p2p.NodeID, node Node, gossip p2p.Broadcaster, spawn Spaw
 		partitions: map[store.Partition]*publication{}, leases: map[p2p.NodeID]*lease{},
 	}, nil
 }
+
+// Restarted makes flushes wait for the leases that this node may have granted before. Call it before any other method.
+func (pub *Publisher) Restarted() { pub.earlierLeases = pub.started.Add(LeaseTime) }
 
 // Close leaves the topic.
 func (pub *Publisher) Close() error { return pub.topic.Close() }
@@ -279,6 +284,12 @@ func (pub *Publisher) HandleRenew(_ context.Context, from p2p.NodeID, request Re
 // HandleFlush returns when each subscriber has the changes of the groups, or cannot use its cache
 // without them. Gossip has no acknowledgements, so they are delivered directly.
 func (pub *Publisher) HandleFlush(ctx context.Context, _ p2p.NodeID, groups []Group) (none struct{}, err error) {
+	if left := time.Until(pub.earlierLeases); left > 0 {
+		select {
+		case <-time.After(left):
+		case <-ctx.Done():
+		}
+	}
 	var peers sync.WaitGroup
 	defer peers.Wait()
 	pub.mu.Lock()
