@@ -24,6 +24,7 @@ func (n *Node) startSearch(metrics prometheus.Registerer, posts search.Posts, us
 		engine = new(text.Memory)
 	}
 	indexer := search.NewIndexer(search.IndexerConfig{
+		Pace:   n.store.Pace,
 		Engine: engine, Log: n.store, Rows: n.store, Scan: n.scanPartition,
 		Partitions:  n.partitions,
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },

@@ -22,7 +22,7 @@ import (
 // consumer is the name of the indexer's cursor in the change log.
 const consumer = "search"
 
-// IndexerConfig holds the dependencies of an Indexer. All but Logger and Metrics are
+// IndexerConfig holds the dependencies of an Indexer. All but Pace, Logger and Metrics are
 // required.
 type IndexerConfig struct {
 	Engine text.Engine
@@ -37,8 +37,10 @@ type IndexerConfig struct {
 	// Owns reports whether this node owns a partition. Serves reports whether it has also
 	// caught up, so that it answers reads itself.
 	Owns, Serves func(store.Partition) bool
-	Logger       *slog.Logger          // nil means none
-	Metrics      prometheus.Registerer // nil means none
+	// Pace pauses after each step of indexing a whole partition, given when that began. Nil means no pauses.
+	Pace    func(ctx context.Context, began time.Time)
+	Logger  *slog.Logger          // nil means none
+	Metrics prometheus.Registerer // nil means none
 }
 
 // Indexer maintains this node's index of the partitions that it serves.
@@ -79,6 +81,7 @@ const (
 	readChunk  = 1000                   // changes read from the log at once
 	applyChunk = 128                    // rows indexed at once
 	pause      = 100 * time.Millisecond // time for changes to accumulate
+	maxStall   = 5 * time.Second        // after which new changes come before the next partition
 	maxHeld    = 100_000                // keys held; beyond that, partitions are reindexed
 )
 
@@ -86,6 +89,9 @@ const (
 func NewIndexer(cfg IndexerConfig) *Indexer {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	if cfg.Pace == nil {
+		cfg.Pace = func(context.Context, time.Time) {}
 	}
 	x := &Indexer{
 		cfg: cfg, searchSlots: make(chan struct{}, 2*min(runtime.GOMAXPROCS(0), runtime.NumCPU())), kicked: make(chan struct{}, 1),

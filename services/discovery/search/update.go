@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/discovery/search/text"
@@ -144,7 +145,11 @@ func (x *Indexer) partitionOf(id string) uint16 {
 // maintain makes the set of indexed partitions match those that this node serves, and records the
 // index's position.
 func (x *Indexer) maintain(ctx context.Context) error {
+	began := time.Now()
 	for i := range x.cfg.Partitions() {
+		if time.Since(began) > maxStall && x.cfg.Log.Last() > x.log.After() {
+			break // the next call goes on
+		}
 		p := store.Partition(i)
 		var err error
 		switch h := x.held[p]; {
@@ -181,6 +186,13 @@ func (x *Indexer) build(ctx context.Context, p store.Partition) error {
 	if err := x.sweep(p); err != nil {
 		return err
 	}
+	began := time.Now()
+	step := func(entries []store.Entry, notes map[string][]byte) error {
+		err := x.apply(ctx, entries, notes)
+		x.cfg.Pace(ctx, began)
+		began = time.Now()
+		return err
+	}
 	var entries []store.Entry
 	err := x.cfg.Scan(ctx, p, func(e store.Entry) error {
 		if e.Key.Family != schema.FamilyPost && e.Key.Family != schema.FamilyUser {
@@ -191,7 +203,7 @@ func (x *Indexer) build(ctx context.Context, p store.Partition) error {
 		}
 		full := entries
 		entries = nil
-		return x.apply(ctx, full, nil)
+		return step(full, nil)
 	})
 	if errors.Is(err, store.ErrUnavailable) {
 		return nil // this node no longer serves it
@@ -199,7 +211,7 @@ func (x *Indexer) build(ctx context.Context, p store.Partition) error {
 	if err != nil {
 		return err
 	}
-	if err := x.apply(ctx, entries, map[string][]byte{partNote(p): {1}}); err != nil {
+	if err := step(entries, map[string][]byte{partNote(p): {1}}); err != nil {
 		return err
 	}
 	x.setIndexed(p, true)
