@@ -6,7 +6,7 @@ import "slices"
 // from three simple rules:
 //
 //   - the effect of an acknowledged action exists. Its loss is excused if at least as many
-//     disks were lost since it began as it had copies;
+//     disks were lost since it began as it had copies, unless the user is known to be spared;
 //   - the effect of an action of unknown outcome may exist, and may appear at any time
 //     before the next Settled mark;
 //   - a user makes one request at a time, so the last action wins.
@@ -95,7 +95,7 @@ func (r *reader) excused(e Entry) bool {
 			copies, lost = mark.Copies, 0
 			continue
 		}
-		if lost++; e.Acknowledged() && lost >= copies {
+		if lost++; e.Acknowledged() && lost >= copies && !slices.Contains(mark.Spared, e.User) {
 			return true
 		}
 	}

@@ -26,8 +26,7 @@ const (
 	// Settled marks a time at which all nodes ran, all links worked and all owners had converged:
 	// each action before it is on Copies disks.
 	Settled Action = "settled"
-	// DiskLost marks that a node's disk was emptied or rolled back to an older state, or
-	// that the node was forgotten.
+	// DiskLost marks that a node's disk was emptied or rolled back to an older state.
 	DiskLost Action = "disk-lost"
 )
 
@@ -43,6 +42,9 @@ type Entry struct {
 	Text   string        `json:"text,omitempty"`
 	Sound  string        `json:"sound,omitempty"` // URL of the post's audio file
 	Node   int           `json:"node,omitempty"`  // the last one tried
+
+	// Spared lists the users whose writes are known to be on other disks than the one that was lost.
+	Spared []string `json:"spared,omitempty"`
 
 	// Copies is the number of durable copies when the action was acknowledged. 0 means that its
 	// outcome is unknown.

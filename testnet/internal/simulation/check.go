@@ -75,7 +75,7 @@ func (w *world) check(Action) {
 		return
 	}
 	w.ledger.secure(disks)
-	w.shrunkTo = 0
+	w.shrunkTo, w.harmed = 0, nil
 	w.faults.atCheck = w.faults.weight.Load()
 	w.crowd.Journal.Add(people.Entry{Action: people.Settled, Copies: disks})
 }
@@ -248,10 +248,9 @@ func (w *world) leftoverMetadata() *fault {
 		if n == nil {
 			continue
 		}
-		// Metadata that removes a lost write is kept, because a forgotten machine might still
-		// return with that write.
-		lost := int64(w.ledger.unsure())
-		if t := n.Store().Totals(); t.LogEntries > lost || t.Marks > lost || t.HintBytes != 0 || t.Moved != 0 {
+		// The mark that ends a lost birth is kept, because an old disk might still return with that birth.
+		lost := int64(w.ledger.harmedRows())
+		if t := n.Store().Totals(); t.LogEntries != 0 || t.Marks > lost || t.HintBytes != 0 || t.Moved != 0 {
 			return &fault{LogsEmpty, fmt.Sprintf("%s still has %+v", p.id, t)}
 		}
 	}

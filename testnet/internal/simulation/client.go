@@ -187,6 +187,10 @@ func (s *session) read(a Action, consistency store.Consistency) {
 	if !replied || err != nil {
 		return
 	}
+	// Only a disk that was rolled back may serve less than all owners once had.
+	if b := s.w.ledger.secured(k, row); b != nil && !s.w.ledger.hasLostDiskSinceCheck() {
+		s.w.trace.fail(ReadsCaughtUp, "%s reads %s without birth %v, which all owners had", s.name, k.Sort, b.Dot)
+	}
 	for _, o := range s.ownWrites {
 		if o.key == k && named(request.Needs(o.seen.Partition), o.seen.Dot) {
 			s.compare(o, row)

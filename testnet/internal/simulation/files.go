@@ -11,6 +11,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -69,7 +70,7 @@ func (s *session) removeFile(a Action, f *upload) {
 		return err
 	})
 	s.w.trace.event("  %s removed %s: on %d copies, replied %v, error %v", s.name, f.id, receipt.Copies, replied, err)
-	if replied && err == nil && s.w.ledger.holds(f.kept) { // a session does not wait for writes that may be lost
+	if replied && err == nil && s.w.mustExist(f.kept, schema.File(f.id)) { // a session does not wait for writes that may be lost
 		f.removed = &promise{receipt.Copies, losses}
 	}
 }
@@ -115,8 +116,9 @@ func (w *world) wrongFile() *fault {
 }
 
 func (w *world) judgeFile(f *upload) *fault {
-	isGone := f.removed != nil && w.ledger.holds(*f.removed)
-	if !isGone && (f.removing || !w.ledger.holds(f.kept)) {
+	isGone := f.removed != nil && w.mustExist(*f.removed, schema.File(f.id))
+	isKept := w.ledger.holds(f.kept) || w.mustExist(f.kept, schema.File(f.id)) && !w.hasLostBlock(f.text)
+	if !isGone && (f.removing || !isKept) {
 		return nil // either is right
 	}
 	var text []byte

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/node"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -87,7 +88,7 @@ func (w *world) finishJobs() bool {
 	for _, s := range w.sessions {
 		for _, t := range s.tasks {
 			some = true
-			for pause := settlePoll; w.ledger.holds(t.kept); pause = min(2*pause, 5*time.Second) {
+			for pause := settlePoll; w.mustExist(t.kept, schema.Job(t.who.User, t.id)); pause = min(2*pause, 5*time.Second) {
 				wrong := w.finish(t)
 				if wrong == "" {
 					break

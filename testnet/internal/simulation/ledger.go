@@ -14,11 +14,12 @@ import (
 // ledger records, outside of the nodes, what was written and which durability was
 // promised for it. It is safe for concurrent use.
 type ledger struct {
-	mu     sync.Mutex
-	losses int // number of disks lost or rolled back so far
-	writes map[store.Seen]*written
-	keys   []store.Key // in the order of their first write
-	rows   map[store.Key][]change
+	mu      sync.Mutex
+	losses  int // number of disks lost or rolled back so far
+	atCheck int // losses at the last check
+	writes  map[store.Seen]*written
+	keys    []store.Key // in the order of their first write
+	rows    map[store.Key][]change
 }
 
 // written is a write that a node coordinated and synced to its own disk.
@@ -59,20 +60,13 @@ func newLedger() *ledger {
 	return &ledger{writes: map[store.Seen]*written{}, rows: map[store.Key][]change{}}
 }
 
-// coordinate records a write. It returns a fault if an earlier write with the same dot
-// must still exist, or if the write was made before under another dot. A write that was
-// lost with its disks leaves no trace, so its dot may be reused, and coordinate forgets
-// the lost write. Should it still be on some disk, that disk will differ from the model.
+// coordinate records a write. It returns a fault if its dot was used before, or if the write was made before under
+// another dot.
 func (l *ledger) coordinate(seen store.Seen, rows []store.Entry) *fault {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if before := l.writes[seen]; before != nil {
-		if l.sure(before) {
-			return &fault{DotsUnique, fmt.Sprintf("a second write %v in partition %d", seen.Dot, seen.Partition)}
-		}
-		for k, changes := range l.rows {
-			l.rows[k] = slices.DeleteFunc(changes, func(c change) bool { return c.written == before })
-		}
+	if l.writes[seen] != nil {
+		return &fault{DotsUnique, fmt.Sprintf("a second write %v in partition %d", seen.Dot, seen.Partition)}
 	}
 	w := &written{seen: seen, promises: []promise{{1, l.losses}}}
 	l.writes[seen] = w
@@ -114,34 +108,37 @@ func valueOf(change crdt.Row) []byte {
 	return nil
 }
 
-// lose counts a disk that was lost or rolled back.
-func (l *ledger) lose() {
+// lose counts disks that were lost or rolled back. The writes that are on another disk must exist until the next
+// loss. It returns the rows of those that may have been lost now.
+func (l *ledger) lose(disks int, isOnAnother func(store.Seen) bool) (harmed []store.Key) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.losses++
-}
-
-// keep requires the writes that are still on some disk to exist until another disk is lost.
-func (l *ledger) keep(isOnDisk func(store.Seen) bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	wasSure := map[*written]bool{}
 	for seen, w := range l.writes {
-		if isOnDisk(seen) {
-			w.promises = append(w.promises, promise{1, l.losses})
+		if wasSure[w] = l.sure(w); isOnAnother(seen) {
+			w.promises = append(w.promises, promise{1, l.losses + disks})
 		}
 	}
-}
-
-// hasLost reports whether a write to a partition may be on no disk any more.
-func (l *ledger) hasLost(p store.Partition) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for seen, w := range l.writes {
-		if seen.Partition == p && !l.sure(w) {
-			return true
+	l.losses += disks
+	for _, k := range l.keys {
+		if slices.ContainsFunc(l.rows[k], func(c change) bool { return wasSure[c.written] && !l.sure(c.written) }) {
+			harmed = append(harmed, k)
 		}
 	}
-	return false
+	return harmed
+}
+
+// hasLost reports whether a write to a row may be on no disk any more.
+func (l *ledger) hasLost(k store.Key) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(l.rows[k], func(c change) bool { return !l.sure(c.written) })
+}
+
+func (l *ledger) hasLostDiskSinceCheck() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.losses > l.atCheck
 }
 
 // now returns the number of disks lost so far.
@@ -186,6 +183,7 @@ func (l *ledger) holds(p promise) bool {
 func (l *ledger) secure(copies int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.atCheck = l.losses
 	for _, w := range l.writes {
 		if l.sure(w) {
 			w.promises = append(w.promises, promise{copies, l.losses})
@@ -236,12 +234,12 @@ func (l *ledger) end(k store.Key, birth causal.Dot) (maybe, certainly bool) {
 	return maybe, certainly
 }
 
-// unsure returns the number of writes that may be on no disk any more.
-func (l *ledger) unsure() (n int) {
+// harmedRows returns the number of rows with a write that may be on no disk any more.
+func (l *ledger) harmedRows() (n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, w := range l.writes {
-		if !l.sure(w) {
+	for _, changes := range l.rows {
+		if slices.ContainsFunc(changes, func(c change) bool { return !l.sure(c.written) }) {
 			n++
 		}
 	}

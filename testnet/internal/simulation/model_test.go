@@ -59,9 +59,7 @@ func TestModelReportsRowViolations(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			l := history(k)
-			for range c.losses {
-				l.lose()
-			}
+			l.lose(c.losses, func(store.Seen) bool { return false })
 			row := crdt.Row{
 				Births: append([]crdt.Birth(nil), whole.Births...),
 				Fields: append([]crdt.Field(nil), whole.Fields...),

@@ -35,6 +35,7 @@ type objectWrite struct {
 
 func (w *world) putObject(a Action) {
 	text := string(w.value())
+	w.contents[sumOf([]byte(text))] = text
 	w.changeObject(a, func(_ context.Context, _ *node.Node, p *objectWrite) error {
 		p.content = sumOf([]byte(text))
 		return nil
@@ -116,16 +117,13 @@ func (w *world) judgeObjects() {
 }
 
 func (w *world) wrongObject() *fault {
-	if w.lostObjects = w.lostObjects || w.ledger.hasLost(w.ring().PartitionOf(bucketSlot)); w.lostObjects {
-		return nil // any part of an object's rows may be missing
-	}
 	reader, referred, now := w.anyUp(), []string{}, map[string]string{}
 	for _, key := range keysOfObjects {
 		o, err := reader.Objects().Get(context.Background(), bucket, key)
 		if err == nil {
 			referred = append(referred, o.File)
 		}
-		if err == nil && !w.lostBlocks {
+		if err == nil && !w.hasLostBlock(w.contents[o.ETag]) && !w.ledger.hasLost(schema.File(o.File)) {
 			err = readObject(reader, o)
 		}
 		if errors.Is(err, objects.ErrNoObject) {
@@ -164,8 +162,12 @@ func readObject(n *node.Node, o social.Object) error {
 }
 
 // allowed returns the contents that an object may have: any that a session wrote since the last
-// check, or the content at that check, unless a change was acknowledged since.
+// check, or the content at that check, unless a change was acknowledged since. If a write to its row
+// was lost, it may also be as it was, or absent.
 func (w *world) allowed(key string) (contents []string) {
+	if slices.Contains(w.harmed, schema.Object(bucket.Owner, bucket.Name, key)) {
+		contents = []string{w.objects[key], ""}
+	}
 	changed := false
 	for _, s := range w.sessions {
 		for _, p := range s.objectWrites {

@@ -52,19 +52,34 @@ func ringChanges() map[string]simulation.Schedule {
 	schedule := func(nodes int, parts ...[]act) simulation.Schedule {
 		return simulation.Schedule{Seed: 1, Nodes: nodes, MaxDelay: 5 * time.Millisecond, Acts: slices.Concat(parts...)}
 	}
+	check := []act{{Kind: "check"}}
+	readAll := func(node int) (reads []act) {
+		for i := range 60 { // by sessions that have written nothing
+			reads = append(reads, act{After: 200 * time.Millisecond, Kind: "read", Node: node, Session: 3 + i%2, Row: 1 + i%3})
+		}
+		return reads
+	}
 	var forgetThree []act
-	for node := 2; node <= 4; node++ {
+	for node := 3; node <= 5; node++ { // all owners of some rows
 		forgetThree = slices.Insert(forgetThree, 0, act{Kind: "crash", Node: node})
 		forgetThree = append(forgetThree, act{After: 5 * time.Second, Kind: "forget", Node: 1, Peer: node})
+	}
+	var giveUp []act
+	for _, owner := range []int{3, 4, 6} { // the same in a ring of six
+		giveUp = append(giveUp, act{Kind: "reweigh", Node: owner})
+		for _, other := range []int{1, 2, 5} {
+			giveUp = slices.Insert(giveUp, 0,
+				act{Kind: "slow-link", Node: owner, Peer: other, N: 400}, act{Kind: "slow-link", Node: other, Peer: owner, N: 400})
+		}
 	}
 	return map[string]simulation.Schedule{
 		"a node leaves while another is down, and the third loses its disk": schedule(3,
 			[]act{{Kind: "crash", Node: 3}, wait}, writes,
 			[]act{wait, {Kind: "leave", Node: 2}, wait, {Kind: "lose-disk", Node: 1}}),
-		"three of five nodes are forgotten, and return": schedule(5, writes, []act{wait}, forgetThree,
-			[]act{wait, {Kind: "crash", Node: 5}, {Kind: "restart", Node: 5}, wait}),
-		"the owners give up their weight together, on slow links": slowly(schedule(6, writes, []act{wait,
-			{Kind: "reweigh", Node: 2}, {Kind: "reweigh", Node: 3}, {Kind: "reweigh", Node: 4}}, writes)),
+		"three of five nodes are forgotten, and return": schedule(5, check, writes, check, forgetThree,
+			[]act{wait, {Kind: "crash", Node: 2}, {Kind: "restart", Node: 2}, wait}, readAll(1)),
+		"the owners give up their weight together, on slow links": schedule(6, check, writes, check,
+			giveUp, readAll(1), writes),
 		"a node is replaced, and the others lose their disks one by one": replacing(schedule(4, writes,
 			[]act{{Kind: "crash", Node: 4}, wait, {Kind: "lose-disk", Node: 2}, {Kind: "lose-disk", Node: 3}})),
 		"both sides of a split change the ring while a like is undone": simulation.NewSchedule(61071),
@@ -72,11 +87,6 @@ func ringChanges() map[string]simulation.Schedule {
 		"a node leaves while another is down":                          simulation.NewSchedule(40577),
 		"the only owner that a departure has left loses its disk":      simulation.NewSchedule(61013),
 	}
-}
-
-func slowly(s simulation.Schedule) simulation.Schedule {
-	s.MaxDelay = time.Second
-	return s
 }
 
 func replacing(s simulation.Schedule) simulation.Schedule {

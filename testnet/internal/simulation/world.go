@@ -63,6 +63,7 @@ type world struct {
 	faults     faultCount
 	crowd      *people.Crowd
 	objects    map[string]string // the content of objects at the last check, by key
+	contents   map[string]string // of all objects so far, by MD5
 	web        *client.Client    // not bound to a node
 	follower   *follower         // of the change feed
 	federation *federation       // nil unless the schedule federates
@@ -73,11 +74,9 @@ type world struct {
 	departures chan *peer // that have left
 	// shrunkTo is the fewest owners that a departure has left since the last check, less the disks lost since.
 	// It is 0 if every departure left enough for all copies.
-	shrunkTo int
-	// lostBlocks means that the only disk with some block was lost.
-	lostBlocks bool
-	// lostObjects means the same for a write to the partition of the objects.
-	lostObjects bool
+	shrunkTo   int
+	lostBlocks map[store.BlockID]bool // whose last disk was lost
+	harmed     []store.Key            // rows with a write whose last disk was lost since the last check
 }
 
 // peer is a machine: a disk, a clock, and the node that runs on them, if any.
@@ -116,7 +115,7 @@ func newWorld(s Schedule, t *trace) *world {
 		Loss: s.Loss, Duplicate: s.Duplicate, ReplayCalls: []string{"replica/push", "replica/hold"},
 	}
 	w := &world{schedule: s, trace: t, ledger: newLedger(), options: options, net: simnet.New(options),
-		departures: make(chan *peer, queueLen)}
+		departures: make(chan *peer, queueLen), lostBlocks: map[store.BlockID]bool{}, contents: map[string]string{}}
 	w.crowd = &people.Crowd{Journal: people.NewJournal(io.Discard), Tally: loadgen.NewTally(), Tries: 1}
 	w.web = client.New("", client.WithHTTPClient(&http.Client{Transport: w}))
 	w.follower = newFollower(w)
