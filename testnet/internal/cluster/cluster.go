@@ -26,6 +26,8 @@ import (
 type Cluster struct {
 	// Env holds further NAME=VALUE variables for the nodes that are started from now on.
 	Env []string
+	// Flags holds further flags for them, by index.
+	Flags map[int][]string
 	// ReadyTimeout is how long they may take to become ready; 0 means a minute.
 	ReadyTimeout time.Duration
 
@@ -58,7 +60,7 @@ func Create(dir, binary string, exited func(index int, err error)) (*Cluster, er
 	if exited == nil {
 		exited = func(int, error) {}
 	}
-	c := &Cluster{dir: dir, exited: exited, place: loopback{}}
+	c := &Cluster{dir: dir, exited: exited, place: loopback{}, Flags: map[int][]string{}}
 	secret := filepath.Join(dir, "secret")
 	if err := ensureSecret(secret); err != nil {
 		return nil, err
@@ -205,7 +207,7 @@ func (c *Cluster) arguments(s State, node Node) []string {
 	if len(join) > 0 {
 		args = append(args, "--join", strings.Join(join, ","))
 	}
-	return args
+	return append(args, c.Flags[node.Index]...)
 }
 
 // DataDir returns the data directory of a node.

@@ -17,7 +17,7 @@ import (
 	"grapevine/testnet/internal/people"
 )
 
-// copiesKept is the number of replicas of each row.
+// copiesKept is the least number of replicas of each row.
 const copiesKept = 3
 
 // pairs is the number of pairs of people who use the later build in each mix.

@@ -24,6 +24,8 @@ const (
 	Forget   = "forget"    // a dead node is forgotten, and then returns
 	Join     = "join"      // a new node
 	Leave    = "leave"     // a node leaves the cluster
+	Reweigh  = "reweigh"   // a node restarts with another weight
+	Copies   = "copies"    // the number of copies changes
 
 	start  = "start"
 	resume = "resume"
@@ -34,7 +36,7 @@ const (
 )
 
 // Kinds are the faults that a plan may contain.
-var Kinds = []string{Kill, KillAll, Pause, Cut, OneWay, Lossy, FullDisk, Rollback, Replace, Forget, Join, Leave}
+var Kinds = []string{Kill, KillAll, Pause, Cut, OneWay, Lossy, FullDisk, Rollback, Replace, Forget, Join, Leave, Reweigh, Copies}
 
 // labOnly are the faults that need each node to have its own network or disk.
 var labOnly = []string{OneWay, Lossy, FullDisk}
@@ -44,6 +46,7 @@ type Step struct {
 	At    time.Duration // on a clock that stands still while the cluster settles
 	Do    string
 	Nodes []int               // affected nodes, by index
+	To    int                 // the new weight or number of copies
 	Links map[[2]int]lab.Link // state of the links from now on, for network faults
 }
 
@@ -51,6 +54,9 @@ func (s Step) String() string {
 	out := fmt.Sprintf("%7s %s", s.At.Round(100*time.Millisecond), s.Do)
 	if len(s.Nodes) > 0 {
 		out += " " + strings.Trim(fmt.Sprint(s.Nodes), "[]")
+	}
+	if s.Do == Reweigh || s.Do == Copies {
+		out += fmt.Sprint(" to ", s.To)
 	}
 	if s.Do == Lossy {
 		for _, l := range s.Links {
@@ -81,6 +87,7 @@ const (
 // settle.
 func Plan(cfg PlanConfig) []Step {
 	p := &planner{PlanConfig: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 0)), state: map[int]string{}}
+	p.copies = copiesKept
 	for i := range cfg.Nodes {
 		p.add(i + 1)
 	}
@@ -110,7 +117,9 @@ type planner struct {
 	net     bool           // a fault of the network is in force
 	lost    bool           // a disk was lost since the last settle step
 	saved   int            // the node whose disk was copied, 0 when none was
-	later   []Step         // pending ends of faults
+	copies  int
+	idle    int    // the node of weight 0, or 0
+	later   []Step // pending ends of faults
 	steps   []Step
 }
 
@@ -158,8 +167,7 @@ func (p *planner) healthy() []int {
 	return slices.DeleteFunc(slices.Clone(p.nodes), func(n int) bool { return p.state[n] != "" })
 }
 
-// quiet reports whether there is no fault at all. Only then does an operator begin to
-// change the cluster.
+// quiet reports whether there is no fault at all.
 func (p *planner) quiet() bool { return !p.net && len(p.healthy()) == len(p.nodes) }
 
 // spare reports whether another node can fail while about half continue to run, so that
@@ -172,7 +180,7 @@ const rare = 2
 // weights are the relative frequencies of the kinds that can begin.
 var weights = map[string]int{
 	Kill: 10, KillAll: 1, Pause: 5, Cut: 6, OneWay: 4, Lossy: 4, FullDisk: 3,
-	Rollback: 2, Replace: 2, Forget: 2, Join: 2, Leave: 2,
+	Rollback: 2, Replace: 2, Forget: 2, Join: 3, Leave: 3, Reweigh: 3, Copies: 3,
 }
 
 // weight returns the weight of a kind. Moments without any fault are rare, so it then
@@ -206,7 +214,7 @@ func (p *planner) can(kind string) bool {
 	if slices.Contains(labOnly, kind) && !p.Lab {
 		return false
 	}
-	disks := len(p.nodes) >= fewest && !p.lost && !p.net && p.spare()
+	disks := p.storing() >= fewest && !p.lost && !p.net && p.spare()
 	switch kind {
 	case Kill:
 		return p.spare()
@@ -216,8 +224,16 @@ func (p *planner) can(kind string) bool {
 		return !p.net && len(p.nodes) > 1 && (p.Lab || p.quiet())
 	case FullDisk:
 		return p.spare() && slices.Contains(p.healthy(), smallDisk)
-	case KillAll, Join, Leave:
-		return p.operable(kind)
+	case KillAll:
+		return p.quiet()
+	case Join: // a node that reaches no member is not ready, and the schedule would wait for it
+		return !p.net && len(p.nodes) < p.Nodes+more
+	case Leave:
+		return p.spare() && p.storing() > fewest && (p.Lab || !p.net)
+	case Reweigh:
+		return p.spare() && (p.Lab || !p.net)
+	case Copies:
+		return p.spare()
 	case Rollback:
 		return disks && (!slices.Contains(p.nodes, p.saved) || p.state[p.saved] == "")
 	case Replace, Forget:
@@ -226,16 +242,14 @@ func (p *planner) can(kind string) bool {
 	return false
 }
 
-// operable reports whether a fault of the whole cluster, or a change that an operator
-// makes only when there is no fault, can begin.
-func (p *planner) operable(kind string) bool {
-	switch kind {
-	case Join:
-		return p.quiet() && len(p.nodes) < p.Nodes+more
-	case Leave:
-		return p.quiet() && len(p.nodes) > fewest
+// storing returns the number of nodes that are to own partitions once the pending changes are done.
+func (p *planner) storing() (n int) {
+	for _, node := range p.nodes {
+		if p.state[node] != Leave && node != p.idle {
+			n++
+		}
 	}
-	return p.quiet()
+	return n
 }
 
 // smallDisk is the index of the node whose disk can be filled.
@@ -270,7 +284,24 @@ func (p *planner) begin(kind string) {
 		node := p.one(p.healthy())
 		p.emit(Leave, node, nil)
 		p.state[node[0]] = Leave
+	case Reweigh:
+		p.reweigh(p.one(p.healthy())[0])
+	case Copies:
+		p.copies = 2*copiesKept + 1 - p.copies // one more, and back
+		p.steps = append(p.steps, Step{At: p.now, Do: Copies, Nodes: p.one(p.healthy()), To: p.copies})
 	}
+}
+
+// reweigh draws a weight. One node at a time may have none, if enough others store data.
+func (p *planner) reweigh(node int) {
+	weight := 50 << p.rng.IntN(3)
+	switch {
+	case node == p.idle:
+		p.idle = 0
+	case !slices.Contains(p.nodes, p.idle) && p.storing() > fewest && p.rng.IntN(2) == 0:
+		p.idle, weight = node, 0
+	}
+	p.steps = append(p.steps, Step{At: p.now, Do: Reweigh, Nodes: []int{node}, To: weight})
 }
 
 // one draws a node.

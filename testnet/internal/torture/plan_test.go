@@ -1,6 +1,7 @@
 package torture
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"testing"
@@ -107,6 +108,8 @@ func (w *world) take(s Step) {
 		clear(w.wrong)
 	case Join:
 		w.nodes = append(w.nodes, s.Nodes...)
+	case Reweigh, Copies:
+		w.want(w.wrong[s.Nodes[0]] == "", s, "on a node in trouble")
 	case save:
 		w.want(w.wrong[s.Nodes[0]] == "", s, "copies the disk of a node in trouble")
 		w.saved = s.Nodes[0]
@@ -127,6 +130,22 @@ func (w *world) down(s Step) {
 		w.want(!w.net, s, "while the network fails")
 		w.want(s.Do != Rollback || w.saved == s.Nodes[0], s, "without a copy of its disk")
 	case Leave:
-		w.want(len(w.nodes) > fewest, s, "too few stay")
+		staying := slices.DeleteFunc(slices.Clone(w.nodes), func(n int) bool { return w.wrong[n] == Leave })
+		w.want(len(staying) >= fewest, s, "too few stay")
+	}
+}
+
+func TestTheRingChangesWhileNodesAreDown(t *testing.T) {
+	t.Parallel()
+	w := &world{t: t, wrong: map[int]string{}, nodes: []int{1, 2, 3, 4, 5}}
+	during := map[string]bool{}
+	for _, s := range plan(1, true) {
+		during[s.Do] = during[s.Do] || slices.Contains(slices.Collect(maps.Values(w.wrong)), Kill)
+		w.take(s)
+	}
+	for _, kind := range []string{Join, Leave, Reweigh, Copies} {
+		if !during[kind] {
+			t.Errorf("no %s while a node is down", kind)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -111,6 +112,10 @@ func (r *rig) do(ctx context.Context, s Step) error {
 	case heal:
 		r.net("")
 		return r.links(ctx, s)
+	case Reweigh:
+		return r.reweigh(ctx, s.Nodes[0], s.To)
+	case Copies:
+		return r.setCopies(ctx, s.Nodes[0], s.To)
 	}
 	if slices.Contains([]string{start, resume, space}, s.Do) {
 		defer r.mark("", s.Nodes)
@@ -230,8 +235,8 @@ func (r *rig) forget(ctx context.Context, index int, wipe bool) error {
 	if err := r.kill(index); err != nil {
 		return err
 	}
-	r.lose()
 	if wipe {
+		r.lose()
 		if err := r.cluster.Wipe(index); err != nil {
 			return err
 		}
@@ -252,6 +257,22 @@ func (r *rig) leave(ctx context.Context, index int) error {
 	r.expect(index, true)
 	return r.as(index, func(c *client.Client) error {
 		_, err := c.Leave(ctx)
+		return err
+	})
+}
+
+// reweigh restarts a node with another weight, which it keeps.
+func (r *rig) reweigh(ctx context.Context, index, weight int) error {
+	r.cluster.Flags[index] = []string{"--weight", strconv.Itoa(weight)}
+	if err := r.stop(index); err != nil {
+		return err
+	}
+	return r.start(ctx, index)
+}
+
+func (r *rig) setCopies(ctx context.Context, index, copies int) error {
+	return r.as(index, func(c *client.Client) error {
+		_, err := c.ChangeRing(ctx, client.RingPatch{Copies: copies})
 		return err
 	})
 }
@@ -376,10 +397,29 @@ func (r *rig) converge(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	isSettled := func(ctx context.Context) error { return r.pendingChange(ctx, operator) }
+	if err := r.until(ctx, settleWithin, isSettled); err != nil {
+		return fmt.Errorf("torture: after %s: %w", settleWithin, err)
+	}
 	if _, left := check.Converge(ctx, r.load.nodes, operator, settleWithin); len(left) > 0 {
 		return errors.Join(ctx.Err(), fmt.Errorf("torture: not converged within %s: %v", settleWithin, left))
 	}
 	r.load.Journal.Add(people.Entry{Action: people.Settled, Copies: min(copiesKept, len(r.load.nodes.All()))})
+	return nil
+}
+
+// pendingChange returns an error if a node knows of a change of the ring that is not completed.
+func (r *rig) pendingChange(ctx context.Context, operator string) error {
+	isChanging := func(m client.RingMember) bool { return m.Next != nil || m.State == "joining" }
+	for _, n := range r.load.nodes.All() {
+		ring, err := n.With(client.WithToken(operator)).Ring(ctx)
+		if err != nil {
+			return err
+		}
+		if ring.NextCopies != 0 || slices.ContainsFunc(ring.Members, isChanging) {
+			return fmt.Errorf("the ring of node %d is still changing: %+v", n.Index, ring)
+		}
+	}
 	return nil
 }
 

@@ -76,6 +76,7 @@ func newRun(cfg Config) *run {
 func Run(ctx context.Context, cfg Config) (*Report, error) {
 	r := newRun(cfg)
 	r.jobLoad = &jobLoad{crowd: r.load}
+	r.env = []string{"GRAPEVINE_REPLACE_AFTER=15s"} // within many of the faults
 	return r.perform(ctx, r.steps)
 }
 
