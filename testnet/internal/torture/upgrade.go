@@ -130,11 +130,14 @@ func (u *upgrade) formatOf(index int) (format int, _ error) {
 }
 
 // roll upgrades the nodes one by one, takes them back, upgrades them again and finalizes. It checks each mix of builds.
+// The second node gets a new weight each time, so that partitions move between the builds.
 func (u *upgrade) roll(ctx context.Context) error {
-	for _, step := range []struct{ name, binary string }{{"is upgraded", u.to}, {"goes back", u.Binary}, {"is upgraded again", u.to}} {
+	steps := []struct{ name, binary string }{{"is upgraded", u.to}, {"goes back", u.Binary}, {"is upgraded again", u.to}}
+	for pass, step := range steps {
 		if err := u.cluster.Use(step.binary); err != nil {
 			return err
 		}
+		u.cluster.Flags[2] = []string{"--weight", fmt.Sprint(200 >> pass)}
 		for index := 1; index <= u.Nodes; index++ {
 			u.say("node %d %s", index, step.name)
 			if err := u.restartNode(ctx, index); err != nil {
