@@ -192,6 +192,7 @@ func TestADiskThatReturnsAfterARestoreBringsItsWritesAndDeletions(t *testing.T) 
 		l.restore()
 		ada.Seen = ""
 		l.act(ada, "DELETE", "posts/"+after)
+		l.Succeeds(l.Operator().ChangeSettings(l.T.Context(), social.SettingsPatch{SignUp: new(social.SignUpOpen)}))
 		l.Equal(fmt.Sprint(http.StatusConflict), signUpStatus(l.Simulation, 0, youngerName))
 		l.Start(owners[0])
 		l.Converge()
@@ -210,8 +211,8 @@ func TestACommunityStaysMembersOnlyWhenOlderSettingsAreRestored(t *testing.T) {
 	t.Parallel()
 	withLoss(t, schema.User(social.Operators).Slot, func(l *loss) {
 		ada := l.account(false)
-		l.Succeeds(l.Operator().ChangeSettings(l.T.Context(), social.SettingsPatch{SignUp: new(social.SignUpInvite)}))
 		l.backUp()
+		l.Succeeds(l.Operator().ChangeSettings(l.T.Context(), social.SettingsPatch{SignUp: new(social.SignUpInvite)}))
 		l.Succeeds(l.Operator().ChangeSettings(l.T.Context(), social.SettingsPatch{MembersOnly: new(true)}))
 		loseOwnersOf(l.Simulation, l.slot)
 		if done := l.restore(); !done.Settings {
@@ -223,6 +224,41 @@ func TestACommunityStaysMembersOnlyWhenOlderSettingsAreRestored(t *testing.T) {
 		l.Expect(http.StatusOK, joined, ada, "GET", "/v1/users", nil, nil)
 		if status := signUpStatus(l.Simulation, joined, "eve"); status < 400 {
 			l.T.Errorf("a sign-up without an invitation gets %d", status)
+		}
+	})
+}
+
+func TestRestoredAccountsListTheRepliesAndMessagesThatExistElsewhere(t *testing.T) {
+	t.Parallel()
+	withLoss(t, 0, func(l *loss) {
+		l.spareSettings()
+		bob, ada := l.account(false), l.account(true)
+		mention := fmt.Sprint("@user", l.names)
+		say := func(body map[string]string) string {
+			var made client.Post
+			l.Expect(http.StatusCreated, 0, bob, "POST", "/v1/posts", body, &made)
+			return made.ID
+		}
+		post := l.Post(0, ada, "hello")
+		kept := say(map[string]string{"text": "kept", "reply_to": post})
+		deleted := say(map[string]string{"text": "deleted", "reply_to": post})
+		l.backUp()
+		l.act(bob, "DELETE", "posts/"+deleted)
+		newer := say(map[string]string{"text": "newer", "reply_to": post})
+		newest := say(map[string]string{"text": "newest", "reply_to": post})
+		message := say(map[string]string{"text": mention + " psst", "visibility": "direct"})
+		loseOwnersOf(l.Simulation, schema.User(ada.ID).Slot)
+		l.restore()
+		ada.Seen = ""
+		for path, parts := range map[string][]string{
+			"posts/" + post:             {`"replies":3`},
+			"posts/" + post + "/thread": {kept, newer, newest},
+			"conversations":             {message},
+		} {
+			body := l.Send(0, ada, "GET", "/v1/"+path, "").Body.String()
+			if slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(body, part) }) {
+				l.T.Errorf("%s is %s, want %v", path, body, parts)
+			}
 		}
 	})
 }

@@ -53,7 +53,7 @@ type Config struct {
 	Policy interface {
 		ClosedSettings(ctx context.Context) ([]store.Mutation, error)
 		CloseSignUp(ctx context.Context) error
-		RestoredSettings(ctx context.Context) []store.Mutation
+		RestoredSettings(ctx context.Context) ([]store.Mutation, error)
 	}
 	// Hold, Rows and Secrets are for restoring lost partitions.
 	Hold    func([]store.Entry, time.Time) []store.Entry

@@ -3,19 +3,21 @@ package operator
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/fxamacker/cbor/v2"
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
+	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
 	"grapevine/services/transfer/restore/refill"
 	"grapevine/store"
 )
 
-// protoPairs asks an owner for the rows of a partition whose refill.Counterpart is in a lost one. The
-// request is a pairsRequest, and the reply a pairsPage.
+// protoPairs asks an owner for the rows of a partition whose refill.Counterpart is in a lost one, and for
+// the links of its new posts there. The request is a pairsRequest, and the reply a pairsPage.
 const protoPairs = "node/pairs"
 
 // A page ends after this many rows are found or read.
@@ -28,12 +30,14 @@ type pairsCursor struct {
 
 type pairsRequest struct {
 	pairsCursor
-	Lost []int
+	Lost  []int
+	Taken int64 // when the backup was made, in Unix seconds
 }
 
 type pairsPage struct {
-	Rows []pairRow
-	Next pairsCursor
+	Rows  []pairRow
+	Links []pairRow // without times
+	Next  pairsCursor
 }
 
 // wireKey is a store.Key whose Sort need not be text.
@@ -80,21 +84,48 @@ func (s *Service) answerPairs(ctx context.Context, _ p2p.NodeID, encoded []byte)
 		return nil, &p2p.RemoteError{Code: "unavailable", Message: "the node does not serve this partition"}
 	}
 	page, read := pairsPage{Next: pairsCursor{Partition: request.Partition + 1}}, 0
+	isLost := func(k store.Key) bool { return slices.Contains(request.Lost, int(r.PartitionOf(k.Slot))) }
+	var posts []store.Entry
 	visit := func(e store.Entry) bool {
-		if other, ok := refill.Counterpart(e); ok && slices.Contains(request.Lost, int(r.PartitionOf(other.Slot))) {
+		if other, ok := refill.Counterpart(e); ok && isLost(other) {
 			page.Rows = append(page.Rows, pairRowOf(e))
 		}
-		if read++; len(page.Rows) < maxPairsFound && read < maxPairsRead {
+		if refill.IsNewPost(e, time.Unix(request.Taken, 0)) {
+			posts = append(posts, e)
+		}
+		if read++; len(page.Rows)+len(posts) < maxPairsFound && read < maxPairsRead {
 			return true
 		}
 		page.Next = pairsCursor{request.Partition, wireKeyOf(e.Key)}
 		return false
 	}
 	err := s.cfg.Store.View(ctx, func(v store.View) error {
-		return v.Rows(p, request.After.key(), refill.HasCounterpart, visit)
+		isWanted := func(f store.Family) bool { return refill.HasCounterpart(f) || f == schema.FamilyAuthorPost }
+		return v.Rows(p, request.After.key(), isWanted, visit)
 	})
+	if err == nil {
+		page.Links, err = s.linksOf(ctx, posts, isLost)
+	}
 	if err != nil {
 		return nil, &p2p.RemoteError{Code: "unavailable", Message: err.Error()}
 	}
 	return cbor.Marshal(page)
+}
+
+// linksOf returns the links of posts that belong in lost partitions.
+func (s *Service) linksOf(
+	ctx context.Context, posts []store.Entry, isLost func(store.Key) bool,
+) (lost []pairRow, _ error) {
+	for _, e := range posts {
+		links, err := rules.Links(ctx, s.cfg.Rows, e)
+		if err != nil && !rules.Permanent(err) {
+			return nil, err
+		}
+		for _, m := range links {
+			if isLost(m.Key) {
+				lost = append(lost, pairRow{Key: wireKeyOf(m.Key), Value: m.Value})
+			}
+		}
+	}
+	return lost, nil
 }

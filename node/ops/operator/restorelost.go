@@ -100,7 +100,7 @@ func (s *Service) stageRows(ctx context.Context, loss refill.Loss, block string)
 func (s *Service) completePairs(
 	ctx context.Context, r *ring.Ring, loss refill.Loss, in apitypes.LostRestore,
 ) (next string, _ error) {
-	request := pairsRequest{Lost: in.Partitions}
+	request := pairsRequest{Lost: in.Partitions, Taken: in.Taken.Unix()}
 	if in.After != "" && cbor.Unmarshal(fromBase64(in.After), &request.pairsCursor) != nil {
 		return "", social.InvalidField("after", "must be the next of the previous reply")
 	}
@@ -128,8 +128,27 @@ func (s *Service) completePairs(
 			return "", err
 		}
 	}
+	if err := s.stageLinks(ctx, r, page.Links); err != nil {
+		return "", err
+	}
 	cursor, err := cbor.Marshal(page.Next)
 	return base64.StdEncoding.EncodeToString(cursor), err
+}
+
+// stageLinks adds the links that the backup lacks.
+func (s *Service) stageLinks(ctx context.Context, r *ring.Ring, links []pairRow) error {
+	var missing []store.Mutation
+	for _, link := range links {
+		k := link.Key.key()
+		staged, _, err := s.cfg.Store.Held(r.PartitionOf(k.Slot), []store.Key{k})
+		if err != nil {
+			return err
+		}
+		if !staged[0].Exists() {
+			missing = append(missing, store.Mutation{Key: k, Op: store.Put, Value: link.Value})
+		}
+	}
+	return s.cfg.Store.StageWrites(ctx, missing)
 }
 
 // fromBase64 returns nil for a text that is not base64, which no decoder accepts.
@@ -176,7 +195,11 @@ func (s *Service) startRestored(
 		deleted, first = append(deleted, names...), append(first, deletions...)
 	}
 	if loss.IsLost(settingsSlot()) {
-		first = append(first, s.cfg.Policy.RestoredSettings(ctx)...)
+		settings, err := s.cfg.Policy.RestoredSettings(ctx)
+		if err != nil {
+			return nil, err
+		}
+		first = append(first, settings...)
 	}
 	if err := s.cfg.Store.StartFrom(ctx, from, first); err != nil {
 		return nil, fmt.Errorf("serve the restored partitions: %w", err)

@@ -13,6 +13,18 @@ import (
 	"grapevine/store"
 )
 
+// Links returns the rows that list a post under its hashtags, mentions, parent and quoted post, given its author
+// post row. It reads only the author's slot.
+func Links(ctx context.Context, rows store.Rows, listed store.Entry) ([]store.Mutation, error) {
+	links, err := schema.DecodeLinks(listed.Row)
+	if err != nil {
+		return nil, err
+	}
+	author, id, _ := schema.Split(listed.Key)
+	ms, err := (&derivation{rows: rows, reads: ctx}).linkRows(author, id, listed.Row, links, true)
+	return slices.DeleteFunc(ms, func(m store.Mutation) bool { return m.Op != store.Put }), err
+}
+
 // link lists a post under its hashtags, the users that it mentions and the posts that it
 // replies to or quotes, or removes it from there if listed is false.
 func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, listed bool) error {
@@ -20,25 +32,38 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 	if err == nil && !links.PollEnd.IsZero() {
 		err = d.deadline(ctx, author, id, row, links, listed)
 	}
-	if err != nil || len(links.Tags)+len(links.Mentions)+len(links.ReplyTo)+len(links.Quote) == 0 {
+	if err != nil {
 		return err
+	}
+	ms, err := d.linkRows(author, id, row, links, listed)
+	if err != nil {
+		return err
+	}
+	return d.add(ctx, ms...)
+}
+
+func (d *derivation) linkRows(
+	author, id string, row crdt.Row, links schema.Links, listed bool,
+) ([]store.Mutation, error) {
+	if len(links.Tags)+len(links.Mentions)+len(links.ReplyTo)+len(links.Quote) == 0 {
+		return nil, nil
 	}
 	audience, err := schema.DecodeAudience(row)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if listed && len(links.Tags)+len(links.Mentions) > 0 {
 		// The post may already have been edited, for example if it comes from a restored backup.
 		if links, err = d.current(id, links); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	at, err := d.notificationTime(id, row, links)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	cause := schema.EncodeCause(schema.Cause{At: at, By: author, Answers: links.ReplyAuthor})
-	var ms []store.Mutation
+	var ms, quoted []store.Mutation
 	for _, tag := range links.Tags {
 		ms = append(ms, store.Mutation{Key: schema.Tagged(tag, id)})
 	}
@@ -49,12 +74,10 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 	}
 	if links.Quote != "" {
 		quote, counted, err := d.quoteRows(author, id, row, listed)
-		if err == nil {
-			err = d.add(ctx, quote, counted)
-		}
 		if err != nil {
-			return err
+			return nil, err
 		}
+		quoted = []store.Mutation{quote, counted}
 	}
 	if links.ReplyTo != "" {
 		ms = append(ms, store.Mutation{Key: schema.Reply(links.ReplyTo, id), Value: cause})
@@ -69,7 +92,7 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 			ms[i] = present(ms[i].Key, false)
 		}
 	}
-	return d.add(ctx, ms...)
+	return append(quoted, ms...), nil
 }
 
 // notificationTime returns the time to use in notifications of a post's mentions and reply. It

@@ -16,12 +16,14 @@ func (s *Service) ClosedSettings(ctx context.Context) ([]store.Mutation, error) 
 }
 
 // RestoredSettings returns the rows to add when the community's slot is restored from a backup, which may be from
-// before it became members-only.
-func (s *Service) RestoredSettings(ctx context.Context) []store.Mutation {
+// before it restricted sign-up or became members-only.
+func (s *Service) RestoredSettings(ctx context.Context) ([]store.Mutation, error) {
+	patch := social.SettingsPatch{SignUp: new(social.SignUpClosed)}
 	if s.MembersOnly() {
-		return []store.Mutation{Reload(), s.accessMutation(ctx, true)}
+		patch.MembersOnly = new(true)
 	}
-	return []store.Mutation{Reload()}
+	ms, err := s.PatchMutations(ctx, patch)
+	return append(ms, Reload(), store.Mutation{Key: schema.FirstAdmin(s.Cluster()), Op: store.Put}), err
 }
 
 // CloseSignUp prepares for other slots to start empty. The usernames of their accounts, which other

@@ -37,7 +37,8 @@ func partner(k store.Key) (_ store.Key, ok bool) {
 	return source, ok
 }
 
-// Select returns the rows to restore for some rows of the backup. It leaves out ended relations and roles.
+// Select returns the rows to restore for some rows of the backup. It leaves out ended relations and roles, and the links
+// of deleted posts.
 func (l Loss) Select(ctx context.Context, saved []store.Entry) ([]store.Entry, error) {
 	var deciding []store.Key
 	for _, e := range saved {
@@ -66,15 +67,32 @@ func (l Loss) Select(ctx context.Context, saved []store.Entry) ([]store.Entry, e
 	return append(schema.RestoreMarks(saved, l.Now), l.Hold(rows, l.Now)...), nil
 }
 
-// decidedBy returns the row that exists as long as a relation does, or an account's role.
+// decidedBy returns the row that exists as long as a relation does, a post's link, or an account's role.
 func decidedBy(e store.Entry) (_ store.Key, ok bool) {
 	switch {
 	case e.Key.Family == schema.FamilyUser && schema.TextOf(e.Row, schema.FieldRole) != "":
 		return partner(schema.Role(e.Key.Sort))
 	case e.Key.Family == schema.FamilyPiece: // a file comes back whole
 		return store.Key{}, false
+	case slices.Contains(linkFamilies, e.Key.Family):
+		return schema.Post(schema.Last(e.Key)), true
 	}
 	return partner(e.Key)
+}
+
+// linkFamilies are those of rules.Links. Their keys end with the post that they list.
+var linkFamilies = []store.Family{
+	schema.FamilyTagged, schema.FamilyMentioned, schema.FamilyReply, schema.FamilyUncounted,
+	schema.FamilyQuote, schema.FamilyCountedQuote,
+}
+
+// fanoutLag is how long before a backup a post may have been made, and still lack its links there.
+const fanoutLag = 24 * time.Hour
+
+// IsNewPost reports whether a row stands for a post whose links a backup may lack.
+func IsNewPost(e store.Entry, taken time.Time) bool {
+	isPost := e.Key.Family == schema.FamilyAuthorPost && e.Row.Exists() && !schema.IsGone(e.Row)
+	return isPost && e.Row.Time().Time().After(taken.Add(-fanoutLag))
 }
 
 // read returns those of some rows that are not lost, even if they do not exist.
