@@ -66,6 +66,7 @@ type Broker struct {
 	leases     timers                    // the places of leased jobs
 	schedules  timers                    // by their next time
 	unverified timers                    // queues that have jobs, but may have been deleted
+	early      timers                    // waiting places that have arrived before their job
 	duplicates timers                    // jobs that were added twice
 	builtin    map[string]*builtinQueues // the built-in queues, by name
 	tasks      int                       // timer rows being handled
@@ -83,6 +84,7 @@ func NewBroker(cfg BrokerConfig) *Broker {
 		cfg: cfg, moves: moves{cfg.Rows}, wakeups: make(chan struct{}, 1), swept: cfg.Now(),
 		parts: map[store.Partition]bool{}, queues: map[store.Key]*queue{}, awaited: map[*queue]bool{}, inFlight: map[store.Key]bool{},
 		leases: newTimers(), schedules: newTimers(), unverified: newTimers(), duplicates: newTimers(), builtin: map[string]*builtinQueues{},
+		early: newTimers(),
 	}
 	b.metrics = newMetrics(cfg.Metrics, b)
 	b.log = logtail.New(logtail.Config{
@@ -240,6 +242,7 @@ func (b *Broker) indexRow(e store.Entry) *queue {
 		}
 	case !e.Row.Exists():
 		q.remove(p)
+	case b.early.known[e.Key] != nil:
 	case taken:
 		b.inFlight[e.Key] = true
 	default:
@@ -298,6 +301,7 @@ func (b *Broker) due(ctx context.Context) time.Duration {
 		b.startDue(ctx, &b.leases, now, b.expire),
 		b.startDue(ctx, &b.schedules, now, b.runSchedule),
 		b.startDue(ctx, &b.unverified, now, b.removeOrphans),
+		b.startDue(ctx, &b.early, now, func(context.Context, store.Key) error { return nil }), // run rereads it
 		b.startDue(ctx, &b.duplicates, now, b.merge))
 }
 

@@ -58,6 +58,7 @@ func (b *Broker) run(ctx context.Context, row store.Key, do func(context.Context
 	case row.Family == schema.FamilyJob:
 		b.duplicates.remove(row)
 	default:
+		b.early.remove(row)
 		b.recheck = append(b.recheck, row)
 	}
 	b.wakeLoop()
@@ -65,7 +66,7 @@ func (b *Broker) run(ctx context.Context, row store.Key, do func(context.Context
 
 // expire ends an expired lease: its job becomes due at once or, after its last attempt, dead.
 func (b *Broker) expire(ctx context.Context, place store.Key) error {
-	user, queue, p, _ := schema.SplitPlace(place)
+	user, _, p, _ := schema.SplitPlace(place)
 	rows, err := b.cfg.Rows.GetMany(ctx, []store.Key{place, schema.Job(user, p.Job)})
 	if err != nil || !rows[0].Exists() {
 		return err
@@ -78,14 +79,14 @@ func (b *Broker) expire(ctx context.Context, place store.Key) error {
 		return nil // it was extended
 	}
 	if !rows[1].Exists() {
-		return b.moves.drop(ctx, user, queue, p)
+		return b.dropLease(ctx, store.Entry{Key: place, Row: rows[0]})
 	}
 	j, err := schema.DecodeJob(p.Job, rows[1])
 	if err != nil {
 		return err
 	}
 	if j.State != social.JobWaiting { // after a network split, two workers may have had it
-		return b.moves.drop(ctx, user, queue, p)
+		return b.dropLease(ctx, store.Entry{Key: place, Row: rows[0]})
 	}
 	j.Attempts, j.Lease = attemptOf(p.Lease), p.Lease
 	fail(&j, "the lease expired: the worker neither finished nor extended it", now)

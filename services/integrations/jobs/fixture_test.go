@@ -24,6 +24,7 @@ import (
 // bubble.
 type fixture struct {
 	isSplit atomic.Bool
+	missing atomic.Pointer[missingAdd]
 
 	t          *testing.T
 	rows       *servicetest.Store
@@ -111,7 +112,8 @@ func (w *fixture) lead(node string) {
 // start starts a node, until stop is called.
 func (w *fixture) start(name string) (stop func()) {
 	b := jobs.NewBroker(jobs.BrokerConfig{
-		Log: w.rows, Rows: slowWrite{w.rows, &w.writeDelay, &w.writeWait}, Now: w.now, Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
+		Rows: slowWrite{lagging{w.rows, &w.missing}, &w.writeDelay, &w.writeWait},
+		Log:  w.rows, Now: w.now, Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
 		Steady: func() bool { return !w.isSplit.Load() },
 		Leads: func(store.Partition) bool {
 			w.mu.Lock()

@@ -217,7 +217,10 @@ func (b *Broker) prepare(ctx context.Context, r leaseRequest, taken []schema.Job
 		place := schema.JobPlace{State: social.JobLeased, Job: j.ID, Lease: lease}
 		w.Mutations = append(w.Mutations,
 			store.Mutation{Key: j.Place().Key(r.User, r.Queue), Op: store.Remove, If: store.IfExists},
-			store.Mutation{Key: place.Key(r.User, r.Queue), Op: store.Put, Fields: []store.FieldValue{schema.LeaseUntil(until)}})
+			store.Mutation{
+				Key: place.Key(r.User, r.Queue), Op: store.Put, Value: []byte(j.Place().Text()),
+				Fields: []store.FieldValue{schema.LeaseUntil(until)},
+			})
 		if j.Keyed {
 			w.Mutations = append(w.Mutations, store.Mutation{Key: schema.JobKey(r.User, r.Queue, j.Key), Op: store.Remove})
 		}
@@ -257,6 +260,8 @@ func (b *Broker) read(ctx context.Context, r leaseRequest, taken []schema.JobPla
 		}
 		if j.Place() == p {
 			jobs = append(jobs, j)
+		} else if b.lacksJob(rows[i], p) {
+			b.postpone(p.Key(r.User, r.Queue))
 		} else if err := b.moves.drop(ctx, r.User, r.Queue, p); err != nil { // after a network split, a job may have two places
 			return nil, err
 		}

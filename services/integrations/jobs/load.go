@@ -65,7 +65,7 @@ func (b *Broker) drop(p store.Partition) {
 			}
 		}
 	}
-	for _, a := range []*timers{&b.leases, &b.schedules, &b.unverified} {
+	for _, a := range []*timers{&b.leases, &b.schedules, &b.unverified, &b.early} {
 		for row := range a.known {
 			if b.cfg.PartitionOf(row.Slot) == p {
 				a.remove(row)
