@@ -113,7 +113,8 @@ func (w *fixture) lead(node string) {
 func (w *fixture) start(name string) (stop func()) {
 	b := jobs.NewBroker(jobs.BrokerConfig{
 		Rows: slowWrite{lagging{w.rows, &w.missing}, &w.writeDelay, &w.writeWait},
-		Log:  w.rows, Now: w.now, Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
+		Log:  w.rows, Now: w.now,
+		Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
 		Steady: func() bool { return !w.isSplit.Load() },
 		Leads: func(store.Partition) bool {
 			w.mu.Lock()

@@ -70,7 +70,8 @@ func (s *session) removeFile(a Action, f *upload) {
 		return err
 	})
 	s.w.trace.event("  %s removed %s: on %d copies, replied %v, error %v", s.name, f.id, receipt.Copies, replied, err)
-	if replied && err == nil && s.w.mustExist(f.kept, schema.File(f.id)) { // a session does not wait for writes that may be lost
+	// A session does not wait for writes that may be lost.
+	if replied && err == nil && s.w.mustExist(f.kept, schema.File(f.id)) {
 		f.removed = &promise{receipt.Copies, losses}
 	}
 }

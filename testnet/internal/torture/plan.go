@@ -36,7 +36,9 @@ const (
 )
 
 // Kinds are the faults that a plan may contain.
-var Kinds = []string{Kill, KillAll, Pause, Cut, OneWay, Lossy, FullDisk, Rollback, Replace, Forget, Join, Leave, Reweigh, Copies}
+var Kinds = []string{
+	Kill, KillAll, Pause, Cut, OneWay, Lossy, FullDisk, Rollback, Replace, Forget, Join, Leave, Reweigh, Copies,
+}
 
 // labOnly are the faults that need each node to have its own network or disk.
 var labOnly = []string{OneWay, Lossy, FullDisk}

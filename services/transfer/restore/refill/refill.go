@@ -37,8 +37,8 @@ func partner(k store.Key) (_ store.Key, ok bool) {
 	return source, ok
 }
 
-// Select returns the rows to restore for some rows of the backup. It leaves out ended relations and roles, and the links
-// of deleted posts.
+// Select returns the rows to restore for some rows of the backup. It leaves out ended relations and roles, and
+// the links of deleted posts.
 func (l Loss) Select(ctx context.Context, saved []store.Entry) ([]store.Entry, error) {
 	var deciding []store.Key
 	for _, e := range saved {
