@@ -38,7 +38,7 @@ func (v *restoreVerb) restoreLost(c *console, api *client.Client, file io.ReadSe
 	if done.Settings {
 		fmt.Fprintln(c.err, "Warning: so are the community's settings, rules and keys. "+
 			"Sign-up is now closed. Check them with `grapevine community show`, and then open it with "+
-			"`grapevine community set --sign-up invite` or `open`.")
+			"`grapevine community set --sign-up invite --secret-file FILE`, or another mode.")
 	}
 	err = c.say(done, fmt.Sprintf("Restored %s of %s from %s. `grapevine status` shows when they are served.",
 		count(done.Rows, "row"), count(len(done.Partitions), "partition"), v.File))
