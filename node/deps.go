@@ -65,6 +65,8 @@ type Deps struct {
 	ClockFile string
 	// AccessFile is the file that remembers the members-only setting across restarts; "" means none.
 	AccessFile string
+	// RulesFile is the same for the rules that posts are checked by.
+	RulesFile string
 	// BackupStorage stores the scheduled backups, whatever --backup-to says. It may be nil.
 	BackupStorage archive.Storage
 	// OpenBackups opens a --backup-to. It is required if that can be set.

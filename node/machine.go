@@ -98,6 +98,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 		option(&deps)
 	}
 	deps.AccessFile = filepath.Join(cfg.Data, "members-only")
+	deps.RulesFile = filepath.Join(cfg.Data, "rules.json")
 	deps.ClockFile = filepath.Join(cfg.Data, "clock")
 	deps.RosterFile = filepath.Join(cfg.Data, "roster.json")
 	deps.Process, deps.Usage = processMetrics()

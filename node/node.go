@@ -178,6 +178,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, Version: n.version, PublicURL: n.cfg.PublicURL, Secrets: n.secrets, Cluster: n.network.ID}
 	n.invalidators.add(rules.Invalidate)
 	n.policy, n.foreign = rules, oldids.New(n.store, rules, n.cache)
+	n.keepRules()
 	signer := n.newSigner()
 	broker := n.startJobs(metrics)
 	var accounts *users.Service // it sends mail, and also builds the password reset messages

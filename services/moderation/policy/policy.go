@@ -3,11 +3,13 @@
 //
 // The rules are stored in one slot, and every node caches them in memory. An owner's cache is
 // invalidated when the rows change; another node's is up to a second old. While no owner is
-// reachable, the last known rules apply. A node that has never read the rules accepts posts, but no
-// sign-ups, and no login that they might forbid. The members-only setting has stricter rules, which are in visitors.go.
+// reachable, the last known rules apply. A node that has not read the rules since it started checks posts by those that
+// it has saved, and accepts no sign-ups, and no login that they might forbid. The members-only setting has stricter
+// rules, which are in visitors.go.
 package policy
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -30,7 +32,8 @@ const (
 	refreshTimeout = 250 * time.Millisecond // how long a post waits for newer rules
 )
 
-// Service applies the rules. All its fields but Version, PublicURL and Sharing are required. It is safe for concurrent use.
+// Service applies the rules. All its fields but Version, PublicURL, Sharing and Save are required. It is safe for
+// concurrent use.
 type Service struct {
 	// Secrets and Cluster, which returns its ID, are needed for the first admin's link.
 	Secrets *secrets.Keyring
@@ -45,7 +48,10 @@ type Service struct {
 	// PublicURL is this node's address for the public, or "".
 	PublicURL string
 	Sharing   AccessSharing
+	// Save keeps a document for Recall after a restart.
+	Save func([]byte)
 
+	saved    savedState
 	access   accessCache
 	last     atomic.Pointer[rules]
 	staff    atomic.Pointer[[]string]
@@ -109,7 +115,7 @@ func (s *Service) cached(ctx context.Context) *rules {
 		}
 	}
 	if last == nil {
-		return new(rules)
+		return cmp.Or(s.saved.recalled.Load(), new(rules))
 	}
 	return last
 }
@@ -136,6 +142,7 @@ func (s *Service) read(ctx context.Context) (r *rules, err error) {
 	}
 	r.block, r.hold = text.NewPhrases(block), text.NewPhrases(hold)
 	s.last.Store(r)
+	s.save(r, block, hold)
 	return r, nil
 }
 

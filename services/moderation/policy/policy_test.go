@@ -90,6 +90,52 @@ func outcome(err error) string {
 	return err.Error()
 }
 
+func TestARestartedNodeAppliesSavedRulesButAdmitsNobodyByThem(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		ctx, restarted := c.t.Context(), c.nonOwner()
+		var saves [][]byte
+		c.Save = func(rules []byte) { saves = append(saves, rules) }
+		c.filter("block", "spam")
+		c.filter("hold", "offer")
+		c.set(social.SettingsPatch{NewcomerDays: new(3)})
+		c.write(store.Mutation{
+			Key: schema.Setting("federation_domain"), Op: store.Put,
+			Value: []byte(`{"domain":"town.example"}`),
+		}, store.Mutation{
+			Key: schema.TakeoverSetting(), Op: store.Put, Value: schema.Document(schema.Takeover{Run: 1}),
+		})
+		go c.Run(ctx)
+		time.Sleep(time.Hour)
+		synctest.Wait()
+		if len(saves) != 1 {
+			c.t.Fatalf("unchanged rules were saved %d times", len(saves))
+		}
+
+		c.rows.Fail(func(keys []store.Key, _ bool) error {
+			if keys[0].Family == schema.FamilyAuthorPost {
+				return nil
+			}
+			return store.ErrUnavailable
+		})
+		if err := restarted.Recall(saves[0]); err != nil {
+			c.t.Fatal(err)
+		}
+		restarted.wantVet("refused", social.Post{Text: "spam"})
+		restarted.wantVet("held", social.Post{Text: "an offer"})
+		restarted.wantVet("held", social.Post{Text: "a newcomer's https://example.org/link"})
+		restarted.wantVet("allowed", social.Post{Text: "hello"})
+		if !restarted.HasFederated(ctx) || !restarted.Takeover(ctx).Exists() {
+			c.t.Error("the node takes the community for one that has neither federated nor taken a server over")
+		}
+		if _, err := restarted.Admit(ctx, social.NewUser{}); !errors.Is(err, store.ErrUnavailable) {
+			c.t.Errorf("the node answers a sign-up with %v", err)
+		}
+		if _, err := restarted.Federation(ctx); social.KindOf(err) != social.Unavailable {
+			c.t.Errorf("the node federates without the rules for domains: %v", err)
+		}
+	})
+}
+
 // wantVet checks the outcome of vetting a new post.
 func (c *community) wantVet(want string, p social.Post) {
 	c.t.Helper()
