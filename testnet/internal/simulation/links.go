@@ -61,9 +61,10 @@ func (w *world) heal(Action) {
 	for _, p := range w.peers {
 		p.paused.Store(false)
 	}
-	if w.faulty {
-		w.faulty, w.disturbed = false, time.Now()
+	if w.faulty && time.Now().After(w.disturbed) { // a heal does not end the penalty for garbage
+		w.disturbed = time.Now()
 	}
+	w.faulty = false
 }
 
 // partition puts the nodes whose bits are set in N on one side, and the rest on
