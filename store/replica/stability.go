@@ -184,7 +184,7 @@ func (w *pruneWork) listOverdue(eb *engineBatch, entries []logEntry) (overdue, e
 		if e.value == nil || !eb.s.cfg.Finalized() { // the previous release does not know the list
 			continue
 		}
-		rows, err := consumeTouched(e.value, new(wire.KeyList))
+		rows, err := consumeTouched(e.value, wire.Packed())
 		if err != nil {
 			return nil, err
 		}

@@ -71,9 +71,11 @@ func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
 
 func TestALostBirthKeepsNoLaterWriteInTheLogAndStaysEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		keys := []store.Key{{Sort: "the log packs 1"}, {Sort: "the log packs 2"}}
 		push := func(s *Store, d causal.Dot, change crdt.Row) {
 			b := batch{coordinator: "node-b", ring: s.Ring().Digest()}
-			b.deltas = []delta{{dot: d, time: 1, rows: []store.Entry{{Row: change}}}}
+			rows := []store.Entry{{Key: keys[0], Row: change}, {Key: keys[1], Row: change}}
+			b.deltas = []delta{{dot: d, time: 1, rows: rows}}
 			if _, err := s.handlePush(t.Context(), "node-b", b.append(nil)); err != nil {
 				t.Fatal(err)
 			}
@@ -110,9 +112,9 @@ func TestALostBirthKeepsNoLaterWriteInTheLogAndStaysEnded(t *testing.T) {
 			t.Fatal(err)
 		}
 		push(receiver, lost, first)
-		rows, err := receiver.GetMany(t.Context(), []store.Key{{}})
-		if err != nil || len(rows[0].Births) != 1 {
-			t.Errorf("after a snapshot, the row should have only its last birth: %+v, %v", rows, err)
+		rows, err := receiver.GetMany(t.Context(), keys)
+		if err != nil || len(rows[0].Births) != 1 || len(rows[1].Births) != 1 {
+			t.Errorf("after a snapshot, each row should have only its last birth: %+v, %v", rows, err)
 		}
 		if err := sender.prune(0); err != nil || len(sender.partitions[0].record().overdue) != 0 {
 			t.Errorf("a stable birth is still overdue: %v", err)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 
@@ -38,6 +39,7 @@ const (
 	LogsEmpty           = "logs-empty"            // logs, marks, hints and moved copies are removed
 	NoGoroutineLeft     = "no-goroutine-left"     // no goroutine outlives its owner
 	NoPanic             = "no-panic"              // no node panics
+	StoredDecodes       = "stored-decodes"        // no commit fails because a node cannot decode what it has stored
 	ConsequencesFollow  = "consequences-follow"   // all asynchronous effects of writes arrive
 	JobsDone            = "jobs-done"             // a job that was accepted is done, and has its result
 	ChangesDelivered    = "changes-told"          // a reader of the change feed has the same data as the cluster
@@ -90,11 +92,12 @@ func (t *trace) failed() *Failure {
 
 // logger returns the log of a node.
 func (t *trace) logger(id p2p.NodeID) *slog.Logger {
-	if t.out == nil || !t.verbose {
-		return quietLog
+	level := slog.LevelError
+	if t.verbose {
+		level = slog.LevelDebug
 	}
 	handler := slog.NewTextHandler(logWriter{t, id}, &slog.HandlerOptions{
-		Level: slog.LevelDebug,
+		Level: level,
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			if a.Key == slog.TimeKey {
 				return slog.Attr{}
@@ -105,13 +108,19 @@ func (t *trace) logger(id p2p.NodeID) *slog.Logger {
 	return slog.New(handler)
 }
 
-// logWriter writes the lines of a node's log to the trace.
+// logWriter checks the lines of a node's log, and writes them to a verbose trace.
 type logWriter struct {
 	trace *trace
 	id    p2p.NodeID
 }
 
 func (w logWriter) Write(line []byte) (int, error) {
-	w.trace.event("  %s: %s", w.id, line[:max(0, len(line)-1)])
+	text := strings.TrimSuffix(string(line), "\n")
+	if w.trace.verbose {
+		w.trace.event("  %s: %s", w.id, text)
+	}
+	if strings.Contains(text, `msg="commit failed"`) && strings.Contains(text, "malformed") {
+		w.trace.fail(StoredDecodes, "%s: %s", w.id, text)
+	}
 	return len(line), nil
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -312,6 +311,3 @@ func (w *world) others(than *peer) int {
 
 // id returns the identity of a peer, also of one that does not exist yet.
 func (w *world) id(number int) p2p.NodeID { return p2p.NodeID(fmt.Sprint("node-", number)) }
-
-// quietLog discards the logs of nodes in a run without a trace.
-var quietLog = slog.New(slog.DiscardHandler)
