@@ -249,6 +249,13 @@ func (r *Request) Needs(p Partition) []Need {
 // sessionVersion is the first byte of every token.
 const sessionVersion = 2
 
+// HasSession reports whether the request must see any write.
+func (r *Request) HasSession() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.session) > 0
+}
+
 // Token returns the session token for the client.
 func (r *Request) Token() string {
 	r.mu.Lock()

@@ -37,6 +37,11 @@ func (p Polled) requires(r *store.Request, id string) bool {
 	return r.Consistency == store.Quorum || isMember && slot == own || p.PartitionOf != nil && len(r.Needs(p.PartitionOf(store.Slot(slot)))) > 0
 }
 
+// mayRequire reports whether a request may have written an item.
+func (p Polled) mayRequire(r *store.Request) bool {
+	return p.Reader != "" || p.PartitionOf != nil && r.HasSession()
+}
+
 // AwaitCursor waits until the list is complete below an id that another node may have shown. It reports false for
 // any other cursor.
 func (p Polled) AwaitCursor(ctx context.Context, cursor string) bool {
@@ -77,6 +82,16 @@ func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, a
 		return found[:min(len(found), limit)], err
 	}
 	raised := p.await(ctx, newest, required)
+	if required == "" && newest >= raised && p.mayRequire(r) { // a required item may be among the rest
+		isPast := func(id string) bool { return older && id < raised || !older && id >= misdated }
+		isRequired := func(id string) bool { return id >= raised && id < misdated && p.requires(r, id) }
+		if required, err = search(found, isAll, idOf, scan, isRequired, isPast); err != nil {
+			return nil, err
+		}
+		if required != "" {
+			raised = p.await(ctx, newest, required)
+		}
+	}
 	isHeldBack := func(item T) bool { return idOf(item) >= raised && (!older || idOf(item) < misdated) }
 	switch found = slices.DeleteFunc(slices.Clone(found), isHeldBack); {
 	case raised == mark && (!older || isAll || len(found) >= limit):
@@ -88,6 +103,32 @@ func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, a
 	}
 	found, err = scan(after, limit)
 	return slices.DeleteFunc(slices.Clone(found), isHeldBack), err
+}
+
+// searchChunk is how many items search scans at once.
+const searchChunk = 200
+
+// search returns the first wanted id of a list that begins with found, or "" if it meets the end or an id that is past.
+func search[T any](
+	found []T, isAll bool, idOf func(T) string, scan func(after string, limit int) ([]T, error),
+	isWanted, isPast func(id string) bool,
+) (id string, err error) {
+	for {
+		for _, item := range found {
+			if id = idOf(item); isWanted(id) {
+				return id, nil
+			} else if isPast(id) {
+				return "", nil
+			}
+		}
+		if isAll {
+			return "", nil
+		}
+		if found, err = scan(id, searchChunk); err != nil {
+			return "", err
+		}
+		isAll = len(found) < searchChunk
+	}
 }
 
 // await returns the id below which a page may show items. That includes the required one, which may be

@@ -1,0 +1,64 @@
+package paging_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"grapevine/services/platform/paging"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/store/watermark"
+)
+
+// The watermark is stuck, and others have added items on both sides of the reader's own.
+func TestAPageNeverHoldsBackTheReadersOwnItem(t *testing.T) {
+	const limit, own, other = 20, 1, 2
+	for _, older := range []bool{true, false} {
+		for _, around := range []int{0, limit - 1, limit, limit + paging.Spare, 1000} {
+			t.Run(fmt.Sprintf("older=%t/around=%d", older, around), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					marks := watermark.New(time.Now)
+					alone := func(context.Context, int64) watermark.Round { return watermark.Round{} }
+					go marks.Run(t.Context(), alone)
+					var ids []string
+					add := func(slot uint16, n int) {
+						for range n {
+							ids = append(ids, social.NewID(slot, time.Now()))
+							time.Sleep(time.Millisecond)
+						}
+					}
+					add(other, limit/2)
+					time.Sleep(time.Minute)
+					marks.Begin(watermark.Writing)
+					add(other, around)
+					add(own, 1)
+					mine := ids[len(ids)-1]
+					add(other, around)
+
+					// A page must go as far as the reader's item, or be full before it.
+					want := ids[:min(limit, slices.Index(ids, mine)+1)]
+					if older {
+						slices.Reverse(ids)
+						want = ids[slices.Index(ids, mine):][:min(limit, around+1+limit/2)]
+					}
+					ctx := store.WithRequest(t.Context(), &store.Request{Brief: true})
+					scan := func(after string, n int) ([]string, error) {
+						isShown := func(id string) bool { return after != "" && (id == after || id > after == older) }
+						rest := slices.DeleteFunc(slices.Clone(ids), isShown)
+						return rest[:min(n, len(rest))], nil
+					}
+					polled := paging.Polled{Watermarks: marks, Reader: social.NewID(own, time.Now())}
+					idOf := func(id string) string { return id }
+					got, err := paging.BelowWatermark(ctx, polled, idOf, "", older, limit, scan)
+					if err != nil || !slices.Equal(got, want) {
+						t.Errorf("the page is %v, %v; want %v", got, err, want)
+					}
+				})
+			})
+		}
+	}
+}
