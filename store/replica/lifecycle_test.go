@@ -582,6 +582,42 @@ func TestSessionSeesEarlierWritesOfUnknownIncarnation(t *testing.T) {
 	})
 }
 
+// The second write of a session reaches the third owner before anti-entropy brings the first.
+func TestSessionPassesOverAnEarlierWriteOnlyOnceNoMemberCanHaveIt(t *testing.T) {
+	simulate(t, 4, lan, func(c *cluster) {
+		k, owners, _ := c.away()
+		first, holder, reader := owners[0], owners[1], owners[2]
+		rest := slices.DeleteFunc([]p2p.NodeID{id(0), id(1), id(2), id(3)}, func(n p2p.NodeID) bool {
+			return n == first || n == holder
+		})
+		c.net.Partition([]p2p.NodeID{first, holder}, rest)
+		time.Sleep(2 * time.Second)
+		ctx, request := session(2, "")
+		c.write(ctx, first, put(k, "v"))
+		time.Sleep(15 * time.Second) // longer than batches are pushed
+		c.crash(holder)
+		c.net.Heal()
+		c.write(ctx, first, put(key(int(k.Slot), "second"), "v"))
+		c.crash(first)
+		time.Sleep(5 * time.Second)
+		read := func() error {
+			ctx, _ := session(store.Default, request.Token())
+			_, err := c.on(reader).Get(ctx, k)
+			return err
+		}
+		c.forgetAll([]p2p.NodeID{first})
+		time.Sleep(time.Minute)
+		if err := read(); !errors.Is(err, store.ErrBehind) {
+			t.Errorf("while a member with the write is down: %v", err)
+		}
+		c.forgetAll([]p2p.NodeID{holder})
+		time.Sleep(time.Minute)
+		if err := read(); !errors.Is(err, store.ErrNotFound) {
+			t.Errorf("once no member has the write: %v", err)
+		}
+	})
+}
+
 // TestFullDiskDoesNotServeStaleRows checks that others answer until the node has space again and
 // has caught up.
 func TestFullDiskDoesNotServeStaleRows(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
@@ -85,23 +86,34 @@ func (s *Store) Current(ctx context.Context, slot store.Slot) bool {
 }
 
 // hasSessionWrites reports whether the writes that a session needs are applied here. The ranges in
-// needs begin and end with writes of the session and may include other writes in between. If their
-// incarnation is gone, those may be permanently lost, so the last write of the range is enough. An
-// incarnation that is not in this node's ring view counts as gone, unless a reachable member is
-// known to have a different view, in which case it may be new.
+// needs begin and end with writes of the session and may include other writes in between. If those
+// are lost, the last write of the range is enough, or the session would never be served again.
 func (s *Store) hasSessionWrites(p store.Partition, needs *causal.Vector) bool {
 	missing := s.partitions[p].missing(needs)
-	if missing.Empty() {
-		return true
-	}
-	diverged := s.membership.Diverged()
 	for _, r := range missing.Replicas() {
 		last := causal.Dot{Replica: r, Seq: needs.Max(r)}
-		if diverged || s.placement.Load().replicas[r] || missing.Contains(last) {
+		if missing.Contains(last) || !s.areLostBefore(p, last, missing) {
 			return false
 		}
 	}
 	return true
+}
+
+// areLostBefore reports whether no member has the missing dots of an incarnation that has ended. An incarnation
+// that is not in this node's view may be new, if a member has another view.
+func (s *Store) areLostBefore(id store.Partition, last causal.Dot, missing *causal.Vector) bool {
+	place := s.placement.Load()
+	if place.replicas[last.Replica] || s.membership.Diverged() || !s.Steady() {
+		return false
+	}
+	p := s.partitions[id]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !slices.ContainsFunc(place.sets[id].peers, func(peer p2p.NodeID) bool {
+		theirs := p.theirs[peer]
+		isOutdated := theirs == nil || !theirs.Contains(last)
+		return isOutdated || !theirs.Intersect(missing).Empty()
+	})
 }
 
 // awaitSession waits until all needs are applied here, for a limited time.
