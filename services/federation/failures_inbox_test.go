@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"grapevine/node/config"
+	"grapevine/p2p"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/testnet/fediverse"
+	"grapevine/testnet/simcluster"
 )
 
 func TestAnActivityMakesOneRowWhicheverNodesGetIt(t *testing.T) {
@@ -68,6 +70,41 @@ func TestAnActivityMakesOneRowWhicheverNodesGetIt(t *testing.T) {
 					t.Errorf("the file of the post that was kept: %v", err)
 				}
 			}
+		}
+	})
+}
+
+func TestAFollowIsNotRejectedWhileItsOnlyCopyIsUnreachable(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
+		m.deliver(zoe, zoe.Activity("Create", zoe.Note("hello")), 0)
+		m.idle()
+		follower := social.RemoteID(zoe.URI)
+		r := m.Nodes[0].Store().Ring()
+		owner := r.Owners(r.PartitionOf(schema.User(follower).Slot))[0]
+		holder := slices.IndexFunc(m.Nodes, func(n *simcluster.Node) bool { return n.Name == owner })
+		write := func(node int, ms ...store.Mutation) {
+			_, err := m.Nodes[node].Store().Write(m.T.Context(), store.Write{Mutations: ms})
+			m.must(err)
+		}
+
+		// The two writes of the inbox, between which the owner that took the first is cut off.
+		for _, n := range m.Nodes {
+			m.Net.Partition([]p2p.NodeID{owner}, []p2p.NodeID{n.Name})
+		}
+		time.Sleep(5 * time.Second)
+		write(holder, store.Mutation{Key: schema.Following(follower, ada.ID), Op: store.Put})
+		follow := schema.ReceivedActivity{ID: zoe.URI + "/follows/1", Type: "Follow", Target: ada.ID}
+		write(0, store.Mutation{Key: follow.LatestKey(follower), Op: store.Put, Value: schema.Document(follow)},
+			schema.FederationJob{Actor: follower, Kind: schema.AnswerFollow, Subject: ada.ID}.Put())
+		time.Sleep(time.Minute)
+		m.Net.Heal()
+
+		m.wantGot("", zoe.Server)
+		if len(zoe.Inbox()) == 0 {
+			t.Error("the follow was not accepted")
 		}
 	})
 }

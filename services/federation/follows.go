@@ -57,10 +57,27 @@ func (c community) answerFollow(ctx context.Context, j job, a attempt) error {
 	if err != nil || !follows && asked != 0 {
 		return err
 	}
+	if !follows {
+		if ended, err := c.followHasEnded(ctx, j, a); err != nil || !ended {
+			return err
+		}
+	}
 	if err := c.answer(ctx, follower, follow, at, follows); err != nil || follows {
 		return err
 	}
 	return c.write(ctx, store.Mutation{Key: key, Op: store.Remove})
+}
+
+// followHasEnded is hasEnded for a Reject, which is final. A node that is down may have the follow although it is no
+// longer an owner.
+func (c community) followHasEnded(ctx context.Context, j job, a attempt) (bool, error) {
+	switch {
+	case j.Ended || a.isLast:
+		return true, nil
+	case !c.cfg.Steady():
+		return false, errActionUnreachable()
+	}
+	return c.hasEnded(ctx, j)
 }
 
 // endIfForbidden ends a follow that was made just as the account was suspended, or the member blocked its domain.

@@ -193,7 +193,11 @@ func (c community) hasEnded(ctx context.Context, j job) (bool, error) {
 	case err != nil || slices.ContainsFunc(rows, crdt.Row.Exists):
 		return false, err
 	case store.RequestOf(everyone).Missed():
-		return false, &social.RetryError{Reason: "a node that may have the action is unreachable"}
+		return false, errActionUnreachable()
 	}
 	return true, nil
+}
+
+func errActionUnreachable() error {
+	return &social.RetryError{Reason: "a node that may have the action is unreachable"}
 }

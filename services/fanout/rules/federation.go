@@ -62,7 +62,8 @@ func (d *derivation) federationJobs(k store.Key, row crdt.Row) ([]job, error) {
 	owner, other, _ := schema.Split(k)
 	if social.IsRemote(owner) {
 		isFollow := k.Family == schema.FamilyFollowing || k.Family == schema.FamilyApplied
-		return when(isFollow && (row.Exists() || !fault.SkipRejects.IsOn()), job{Actor: owner, Kind: schema.AnswerFollow, Subject: other}), nil
+		answer := job{Actor: owner, Kind: schema.AnswerFollow, Subject: other, Ended: !row.Exists()}
+		return when(isFollow && (row.Exists() || !fault.SkipRejects.IsOn()), answer), nil
 	}
 	switch k.Family {
 	case schema.FamilyFollowing, schema.FamilyApplied:

@@ -191,7 +191,7 @@ func (j FederationJob) Put() store.Mutation {
 	return store.Mutation{Key: pair(FamilyFederationJob, j.Actor, hashID(string(value))), Op: store.Put, Value: value}
 }
 
-// Action returns the rows of the like, repost, follow or block that a job sends, or nil for other jobs.
+// Action returns the rows of the like, repost, follow or block that a job sends or answers, or nil for other jobs.
 // They are in the actor's slot.
 func (j FederationJob) Action() []store.Key {
 	switch j.Kind {
@@ -199,7 +199,7 @@ func (j FederationJob) Action() []store.Key {
 		return []store.Key{Liked(j.Actor, j.Subject)}
 	case SendPost:
 		return []store.Key{Post(j.Subject)}
-	case SendFollow:
+	case SendFollow, AnswerFollow:
 		return []store.Key{Applied(j.Actor, j.Subject), Following(j.Actor, j.Subject)}
 	case SendBlock:
 		return []store.Key{Block(j.Actor, j.Subject)}
