@@ -64,6 +64,9 @@ func (c community) remotePost(ctx context.Context, id string) (social.Post, acco
 }
 
 func (c community) sendFollow(ctx context.Context, j job) error {
+	if j.Undone != "" {
+		return c.forgetUndone(ctx, j)
+	}
 	follows, asked, err := c.followState(ctx, j.Actor, j.Subject)
 	if follows {
 		if _, err := c.sent(ctx, j.Actor, j.Kind, j.Subject); !isRefusal(err) {
@@ -76,6 +79,20 @@ func (c community) sendFollow(ctx context.Context, j job) error {
 		return c.undoUnless(ctx, j, err)
 	}
 	return c.sendRelation(ctx, j, "Follow", asked)
+}
+
+// forgetUndone removes the record of a Follow that was undone, until all nodes are reachable. The other side of a
+// split may have recorded it too, and fan-out would then not notice if the follow has outlived its Undo.
+func (c community) forgetUndone(ctx context.Context, j job) error {
+	isSteady := c.cfg.Steady()
+	s, err := c.sent(ctx, j.Actor, j.Kind, j.Subject)
+	if err == nil && s.ID == j.Undone {
+		err = c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove})
+	}
+	if err = unlessRefused(err); err != nil || isSteady {
+		return err
+	}
+	return missing{errMayBeElsewhere}
 }
 
 func (c community) sendBlock(ctx context.Context, j job) error {
@@ -178,7 +195,11 @@ func (c community) undo(ctx context.Context, j job) error {
 	if err := c.retract(ctx, j, s, topicOf(j), undo); err != nil {
 		return err
 	}
-	return c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove})
+	ms := []store.Mutation{{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove}}
+	if j.Kind == schema.SendFollow && !c.cfg.Steady() {
+		ms = append(ms, job{Actor: j.Actor, Kind: j.Kind, Subject: j.Subject, Undone: s.ID}.Put())
+	}
+	return c.write(ctx, ms...)
 }
 
 // hasEnded reports whether the missing action of a job was removed. Unless fan-out has seen that, it may

@@ -169,6 +169,8 @@ type FederationJob struct {
 	Relays bool `json:"relays,omitempty"`
 	// Ended is set if the job follows from the removal of a row of Action.
 	Ended bool `json:"ended,omitempty"`
+	// Undone is the ID of a Follow whose Undo was sent while nodes were unreachable.
+	Undone string `json:"undone,omitempty"`
 	// Forwarded is set if a third server has passed the post on as a new one.
 	Forwarded bool `json:"forwarded,omitempty"`
 	// Once is set for a fetch that is not retried.
