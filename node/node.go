@@ -65,6 +65,7 @@ import (
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/services/transfer/accountarchive"
 	"grapevine/services/transfer/restore"
@@ -250,6 +251,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 			Transport: n.deps.Transport, Homes: homes, Draining: n.draining.Load, CacheFull: n.store.CacheFull,
 			Now: n.deps.Now, AwaitResumed: n.store.AwaitResumed,
 			AccountOf: func(token string) string { return accounts.AccountOf(n.foreign.KnownToken(token)) },
+			Abandon: func(ctx context.Context, account, key string, attempt []byte) {
+				txn.Once{Rows: n.store, User: account, Key: key}.AbandonAttempts(ctx, attempt)
+			},
 			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
 			PublicAddresses: n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0,
 		},

@@ -6,10 +6,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"grapevine/p2p"
 	"grapevine/services/platform/schema"
 	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
@@ -72,6 +74,49 @@ func TestOnlyTheAcknowledgedAttemptOfAPostStaysAndKeepsItsMedia(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAPostWhoseRequestFailedDoesNotStayBesideItsRetry(t *testing.T) {
+	t.Parallel()
+	simcluster.Sharded.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
+		ada, ring := s.SignUp(0, "ada"), s.Nodes[0].Store().Ring()
+		owners := ring.Owners(ring.PartitionOf(schema.User(ada.ID).Slot))
+		second := slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Name == owners[1] })
+		parent := s.Post(second, ada, "which only the owners can read")
+		s.Settle()
+		reply := func(n *simcluster.Node) (status, id string) {
+			body := fmt.Sprintf(`{"status":"once","in_reply_to_id":%q}`, parent)
+			r := httptest.NewRequest("POST", "/api/v1/statuses", strings.NewReader(body))
+			r.Header = http.Header{
+				"Authorization": {"Bearer " + ada.Session.Token}, "Content-Type": {"application/json"},
+				"Idempotency-Key": {"k"},
+			}
+			w := httptest.NewRecorder()
+			n.Handler().ServeHTTP(w, r)
+			var made struct{ ID string }
+			s.Succeeds(json.Unmarshal(w.Body.Bytes(), &made))
+			return fmt.Sprint(w.Code), made.ID
+		}
+
+		// The home node stores the first attempt alone, and does not notice that its answer is lost.
+		for _, n := range s.Nodes[1:] {
+			n.DB.Slow(20 * time.Millisecond)
+			if n.Name != owners[0] {
+				s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name, owners[0]}, []p2p.NodeID{n.Name})
+			}
+		}
+		time.Sleep(10 * time.Second)
+		s.Expect(http.StatusOK, 0, ada, "GET", "/api/v1/markers", nil, nil) // so that it is not probed first
+		time.AfterFunc(10*time.Millisecond, func() { s.Net.Cut(s.Nodes[0].Name, owners[0]) })
+		failed, _ := reply(s.Nodes[0])
+		s.Equal("503", failed)
+		retried, id := reply(s.Nodes[second])
+		s.Equal("200", retried)
+		s.Net.Heal()
+		s.Settle()
+
+		s.Equal("["+id+" "+parent+"]", s.AppSees(0, ada, "/api/v1/timelines/home"))
+	})
 }
 
 func TestAnAbandonedRemovalDoesNotEndALaterBlockOrMute(t *testing.T) {

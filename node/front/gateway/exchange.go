@@ -43,6 +43,8 @@ type Exchange struct {
 	unread  bool  // part of the request's body may still arrive
 	paced   bool  // the reply has a deadline for each write instead of one for the whole
 	relayed bool  // the reply came from another node
+
+	lostAttempt bool // a node to which it was forwarded may have served it
 }
 
 // serve runs a request through all steps.
@@ -89,6 +91,7 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer leave()
+	defer x.abandonAttempts()
 	if x.findAccount(); x.forward() || x.preferHome() {
 		return
 	}

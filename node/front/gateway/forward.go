@@ -20,6 +20,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/fault"
@@ -57,6 +58,9 @@ type Cluster struct {
 	Now func() time.Time
 	// AwaitResumed waits, after a pause of the process, until it has noticed which clients have gone.
 	AwaitResumed func(context.Context)
+	// Abandon records that a request with an Idempotency-Key has failed, although an attempt before the given one may
+	// have taken effect.
+	Abandon func(ctx context.Context, account, key string, attempt []byte)
 	// PublicAddresses allows replies to reveal the HTTP addresses of nodes.
 	PublicAddresses bool
 }
@@ -199,9 +203,19 @@ func (x *Exchange) send(node p2p.NodeID, unsettled bool) ([]byte, error) {
 	x.store.Attempt[len(x.store.Attempt)-1]++ // for the next one, which may be on this node
 	answer, err := f.Homes.Call(ctx, node, protoForward, message, false)
 	if left := revoke(); err != nil && !notBegun(err) {
+		x.lostAttempt = true
 		time.Sleep(left)
 	}
 	return answer, err
+}
+
+// abandonAttempts calls Cluster.Abandon if the request has failed after an attempt was lost.
+func (x *Exchange) abandonAttempts() {
+	key := x.Request.Header.Get(apitypes.HeaderIdempotency)
+	hasFailed := x.status < http.StatusOK || x.status >= http.StatusBadRequest
+	if x.lostAttempt && key != "" && hasFailed {
+		x.gateway.forwarder.Abandon(x.Request.Context(), x.account, key, x.store.Attempt)
+	}
 }
 
 func (x *Exchange) asForwarded(unsettled bool) []byte {

@@ -17,24 +17,43 @@ import (
 // removeUnanswered removes the posts that were made with an idempotency key, and whose response nobody got, if another
 // post has the same key. Each birth of the key's row names one.
 func (d *derivation) removeUnanswered(ctx context.Context, k store.Key, row crdt.Row) error {
-	if lost, _ := unanswered(row); len(lost) == 0 || fault.KeepUnanswered.IsOn() {
+	if isKey := k == schema.IdempotencyOf(k); isKey && len(row.Births) < 2 || fault.KeepUnanswered.IsOn() {
 		return nil
 	}
+	k = schema.IdempotencyOf(k)
+	row, err := d.withFailures(d.reads, k)
+	if lost, _ := unanswered(row); err != nil || len(lost) == 0 {
+		return err
+	}
 	everyone := consistency.Everyone(d.reads) // any owner may have answered a retry with one of them
-	rows, err := d.rows.GetMany(everyone, []store.Key{k})
+	row, err = d.withFailures(everyone, k)
 	switch missed := store.RequestOf(everyone).Missed(); {
 	case err != nil, missed && d.overdue:
 		return err
 	case missed:
 		return errPostponed
 	}
-	lost, kept := unanswered(rows[0])
+	lost, kept := unanswered(row)
 	for _, b := range lost {
 		if err := d.removeDuplicate(ctx, k, b, kept); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// withFailures returns the row of an idempotency key, with the fields of the requests that have failed with it.
+func (d *derivation) withFailures(ctx context.Context, k store.Key) (crdt.Row, error) {
+	rows, err := d.rows.GetMany(ctx, []store.Key{k})
+	if err != nil {
+		return crdt.Row{}, err
+	}
+	row := rows[0]
+	failed, err := d.rows.Scan(ctx, schema.FailedRequests(k, pageRows))
+	for _, e := range failed {
+		row.Fields = slices.Concat(row.Fields, e.Row.Fields)
+	}
+	return row, err
 }
 
 // removeDuplicate deletes the post of a key's birth, but not the files that it shares with the post that is kept.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"time"
 
 	"grapevine/crdt"
@@ -52,50 +53,64 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 	if err := CheckKey(o.Key); err != nil {
 		return none, err
 	}
-	made, failure := attempt(ctx, o, act)
-	if failure == nil || errors.Is(failure, store.ErrDurability) || errors.Is(failure, store.ErrUncertain) {
-		return made, failure
+	made, unanswered, err := attempt(ctx, o, act)
+	if err != nil && !errors.Is(err, store.ErrDurability) && !errors.Is(err, store.ErrUncertain) {
+		switch id, unread := o.repeat(ctx); {
+		case unread == nil:
+			return conflictIfDeleted(find(ctx, id))
+		case !errors.Is(unread, store.ErrNotFound): // the failure may be only because the action has happened
+			made, err = none, fmt.Errorf("look up an idempotency key: %w", unread)
+		}
 	}
-	id, err := o.repeat(ctx)
-	switch {
-	case errors.Is(err, store.ErrNotFound):
-		return made, failure
-	case err != nil: // the failure may be only because the action has happened
-		return none, fmt.Errorf("look up an idempotency key: %w", err)
+	if err != nil && unanswered != "" {
+		o.recordFailure(ctx, schema.Text(schema.FieldUnanswered, unanswered))
 	}
-	return conflictIfDeleted(find(ctx, id))
+	return made, err
 }
 
 // markTime limits the write that marks a post as unanswered.
 const markTime = 5 * time.Second
 
-// attempt calls act. For a client's post it records which ids the client will not learn, and so can try again if the
-// coordinator is lost.
-func attempt[T any](ctx context.Context, o Once, act func(Remember) (T, error)) (T, error) {
-	var unanswered, last string
+// attempt calls act. For a client's post it tries again if the coordinator is lost, and returns the ids that may be
+// stored although the client will not learn them.
+func attempt[T any](ctx context.Context, o Once, act func(Remember) (T, error)) (made T, unanswered string, err error) {
+	var last string
 	remember := func(w *store.Write, id string) error {
 		last = id
 		return o.remember(ctx, w, id, unanswered)
 	}
-	made, err := act(remember)
+	made, err = act(remember)
 	lease := store.LeaseOf(ctx)
 	if o.Scope != "" || lease == nil {
-		return made, err
+		return made, "", err
 	}
 	if errors.Is(err, store.ErrUncertain) && !errors.Is(err, store.ErrAbandoned) {
-		unanswered = last
+		unanswered, last = last, ""
 		made, err = act(remember)
 	}
-	if err != nil {
-		return made, err
+	mayBeStored := err == nil || errors.Is(err, store.ErrUncertain)
+	if err == nil {
+		_, err = lease(ctx, 0)
 	}
-	if _, err = lease(ctx, 0); err != nil {
-		ctx, cancel := context.WithTimeout(store.WithRequest(store.WithLease(context.WithoutCancel(ctx), nil), nil), markTime)
-		defer cancel()
-		mark := schema.Set(o.Row(), schema.Text(schema.FieldUnanswered, unanswered+last))
-		_, _ = o.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{mark}}) // without it, the post stays
+	if err != nil && mayBeStored {
+		unanswered += last
 	}
-	return made, err
+	return made, unanswered, err
+}
+
+// AbandonAttempts records that the client got no response from the attempts of a forwarded post that came before one.
+func (o Once) AbandonAttempts(ctx context.Context, before []byte) {
+	o.recordFailure(ctx, store.FieldValue{ID: schema.FieldAttempt, Value: before})
+}
+
+// recordFailure writes a field that says which posts are unanswered. If that fails, they stay beside their retry.
+func (o Once) recordFailure(ctx context.Context, which store.FieldValue) {
+	ctx = store.WithRequest(store.WithLease(context.WithoutCancel(ctx), nil), nil)
+	ctx, cancel := context.WithTimeout(ctx, markTime)
+	defer cancel()
+	row := schema.FailedRequest(o.Row(), strconv.FormatUint(rand.Uint64(), 36))
+	mark := store.Mutation{Key: row, Op: store.Put, Fields: []store.FieldValue{which}}
+	_, _ = o.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{mark}})
 }
 
 // conflictIfDeleted returns the result found for a key. It turns NotFound into a Conflict that says
