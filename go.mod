@@ -73,6 +73,7 @@ require (
 	github.com/zeebo/xxh3 v1.1.0 // fast hashes for placement, digests and message IDs
 	go.uber.org/goleak v1.3.0 // tests: detects leaked goroutines
 	go.yaml.in/yaml/v3 v3.0.5 // the config file, with line numbers in errors, and Mastodon's settings
+	go4.org/netipx v0.0.0-20231129151722-fdeea329fbba // turns a range of IP addresses into networks
 	golang.org/x/crypto v0.58.0 // argon2id, bcrypt for imported passwords, and the ACME client
 	golang.org/x/exp v0.0.0-20260718201538-764159d718ef // tests: apidiff compares the public packages with the last release
 	golang.org/x/image v0.47.0 // WebP and thumbnails

@@ -233,7 +233,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	moderators = &moderation.Service{
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Web: servers, Ended: n.logInEnded, Now: n.deps.Now,
-		Inbox: inbox, Object: n.publishedObject, Backups: n.backupsHolding,
+		Inbox: inbox, Object: n.publishedObject, Backups: n.backupsHolding, UntrustedProxy: n.cfg.HasUntrustedProxy(),
 	}
 	n.startModeration(moderators, previewService)
 	n.makeEmoji(uploads, moderators)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
@@ -126,6 +127,9 @@ func (v *importSignUpsVerb) Run(c *console) error {
 		}
 		for _, row := range done.Failed {
 			fmt.Fprintf(c.err, "line %d, %s: %s\n", row.Line, excerpt(row.Value), row.Reason)
+		}
+		if len(done.SkippedColumns) > 0 {
+			fmt.Fprintln(c.err, "Not imported:", excerpt(strings.Join(done.SkippedColumns, ", ")))
 		}
 		return c.say(done, fmt.Sprintf("Added: %d. On the list already: %d. Skipped: %d.", done.Added, done.Kept, done.FailedRows))
 	})

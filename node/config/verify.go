@@ -162,6 +162,12 @@ func (c Config) Proxies() []netip.Prefix {
 	return out
 }
 
+// HasUntrustedProxy reports whether something else must serve HTTPS for this node, although it trusts no proxy.
+func (c Config) HasUntrustedProxy() bool {
+	servesTLS := c.ACME || c.TLSCert != ""
+	return strings.HasPrefix(c.PublicURL, "https:") && !servesTLS && len(c.TrustedProxies) == 0
+}
+
 // parseNetwork reads ADDRESS/BITS, or one address.
 func parseNetwork(s string) (netip.Prefix, error) {
 	if addr, err := netip.ParseAddr(s); err == nil {

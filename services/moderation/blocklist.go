@@ -146,11 +146,7 @@ func readBlocklist(file io.Reader) (blocklist, error) {
 // findHeader finds the names of the columns, which may follow a title.
 func (l *blocklist) findHeader() bool {
 	for i, row := range l.Rows {
-		l.columns = make([]string, len(row))
-		for j, name := range row {
-			l.columns[j] = strings.NewReplacer(" ", "_", "-", "_").Replace(strings.ToLower(strings.TrimLeft(name, "# ")))
-		}
-		if !slices.Contains(l.columns, "domain") {
+		if l.columns = sheet.Names(row); !slices.Contains(l.columns, "domain") {
 			continue
 		}
 		for j, name := range l.columns {
@@ -164,26 +160,20 @@ func (l *blocklist) findHeader() bool {
 	return false
 }
 
-// findDomains finds the first row of a list without a header.
+// findDomains finds the first row and column of a list without a header.
 func (l *blocklist) findDomains() bool {
-	for i, row := range l.Rows {
-		if at := slices.IndexFunc(row, text.IsDomainName); at >= 0 {
-			l.columns = append(make([]string, at), blocklistColumns...)
-			l.Drop(i)
-			return true
-		}
+	columns := l.KeyColumns(text.IsDomainName)
+	if len(columns) == 0 {
+		return false
 	}
-	return false
+	l.columns = append(make([]string, columns[0]), blocklistColumns...)
+	l.Drop(l.FirstWith(text.IsDomainName))
+	return true
 }
 
 // read returns the domain and the rule in a row. Without a severity, the domain is suspended.
 func (l *blocklist) read(row []string) (domain string, n social.NewDomainRule, err error) {
-	cell := func(name string) string {
-		if i := slices.Index(l.columns, name); i >= 0 && i < len(row) {
-			return row[i]
-		}
-		return ""
-	}
+	cell := func(name string) string { return sheet.Cell(row, slices.Index(l.columns, name)) }
 	flag := func(name string) bool {
 		on, ok := sheet.ParseBool(cell(name))
 		if !ok && cell(name) != "" {

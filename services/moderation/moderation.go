@@ -69,6 +69,8 @@ type Service struct {
 	// Ended is called after an account's tokens were revoked.
 	Ended func(ctx context.Context, user string)
 	Now   func() time.Time
+	// UntrustedProxy is set if this node is behind a proxy, and trusts none.
+	UntrustedProxy bool
 
 	community atomic.Pointer[social.Community] // the last value read
 	known     peerList

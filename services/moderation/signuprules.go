@@ -13,7 +13,6 @@ import (
 
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/paging"
-	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
@@ -83,6 +82,8 @@ func (s *Service) putSignUpRule(tx context.Context, who social.Identity, old soc
 	r, invalid := s.newSignUpRule(old.List, n)
 	if err = cmp.Or(err, invalid); err == nil && r.Effect == social.EffectNoAccess {
 		err = s.checkNoAccess(tx, by, r)
+	} else if err == nil && r.List == social.BlockedNetworks {
+		err = s.checkNotProxy(r.Value)
 	}
 	if err != nil {
 		return r, err
@@ -107,9 +108,8 @@ func (s *Service) sameValue(ctx context.Context, r social.SignUpRule) ([]social.
 }
 
 func (s *Service) checkNoAccess(ctx context.Context, by staff, r social.SignUpRule) error {
-	network, _ := policy.ParseNetwork(r.Value)
-	if client, _ := policy.ParseNetwork(ratelimit.Client(ctx)); by != operator && network.Overlaps(client) {
-		return social.InvalidField("value", "includes your own address, and would lock you out; behind a proxy, the nodes need --trusted-proxies")
+	if err := s.checkSparesOthers(ctx, by, r.Value); err != nil {
+		return err
 	}
 	n, err := s.Rows.Count(ctx, schema.SignUpRules(r.List, schema.NoAccessRules, "", false, social.MaxNoAccess))
 	if n >= social.MaxNoAccess {

@@ -1,17 +1,13 @@
 package moderation
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/sheet"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -29,7 +25,16 @@ func (s *Service) ImportSignUpRules(ctx context.Context, who social.Identity, li
 	if effect == social.EffectNoAccess {
 		return done, social.InvalidField("effect", "must be approval or block for a whole file")
 	}
-	values, err := readValues(list, file, &done)
+	entries, err := readRuleFile(list, file)
+	if err != nil {
+		return done, err
+	}
+	values, err := entries.values(func(value string) error {
+		if list != social.BlockedNetworks {
+			return nil
+		}
+		return s.checkSparesOthers(ctx, by, value)
+	}, &done)
 	if err != nil {
 		return done, err
 	}
@@ -77,58 +82,4 @@ func (s *Service) addMissing(ctx context.Context, entry social.Action, rules []s
 		}
 		return s.changeSignUpRules(tx, entry, missing, nil)
 	})
-}
-
-// readValues returns the entries of a text file, a CSV file or a JSON array, and reports the rows without any. A header, comments
-// and the other columns of a table are skipped.
-func readValues(list social.SignUpList, file io.Reader, done *social.ImportedSignUpRules) (values []string, _ error) {
-	isValue := func(cell string) bool {
-		_, err := ruleValue(list, cell)
-		return err == nil
-	}
-	table, err := readTable(file, isValue)
-	if err != nil {
-		return nil, err
-	}
-	done.Failed = []social.FailedRow{}
-	for i, row := range table.Rows {
-		if line := strings.Join(row, ""); line == "" || strings.ContainsAny(line[:1], "#;!") || strings.HasPrefix(line, "//") {
-			continue
-		}
-		cells := make([]string, len(row))
-		for j, cell := range row {
-			cells[j] = cell[:strings.IndexAny(cell+"#", "#;")]
-		}
-		switch at := slices.IndexFunc(cells, isValue); {
-		case len(table.Rows) == 1 && at >= 0: // all on one line
-			values = slices.DeleteFunc(cells, func(cell string) bool { return !isValue(cell) })
-		case at >= 0:
-			values = append(values, cells[at])
-		case len(values) > 0 && row[0] != "" || strings.ContainsAny(row[0], ".@"):
-			if done.FailedRows++; len(done.Failed) < social.MaxFailedRows {
-				_, why := ruleValue(list, cells[0])
-				done.Failed = append(done.Failed, social.FailedRow{Line: table.Lines[i], Value: fmt.Sprintf("%.255s", row[0]), Reason: strings.TrimPrefix(why.Error(), "value: ")})
-			}
-		}
-	}
-	if len(values) == 0 {
-		return nil, social.InvalidField("body", "has no %s; it must have one on each line, or be a CSV file or a JSON array", strings.ReplaceAll(string(list), "-", " "))
-	}
-	return values, nil
-}
-
-func readTable(file io.Reader, isValue func(string) bool) (table sheet.Sheet, _ error) {
-	whole, err := io.ReadAll(io.LimitReader(sheet.Normalize(file), sheet.MaxBytes+1))
-	if err != nil {
-		return table, fmt.Errorf("read a list: %w", err)
-	}
-	var array []string
-	if json.Unmarshal(whole, &array) == nil {
-		whole = []byte(strings.Join(array, "\n"))
-	}
-	sheets, err := sheet.Read(bytes.NewReader(whole), isValue)
-	if err != nil {
-		return table, err
-	}
-	return sheets[0], nil
 }

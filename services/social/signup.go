@@ -69,6 +69,8 @@ type ImportedSignUpRules struct {
 	Kept       int         `json:"kept" doc:"Entries that were on the list already."`
 	FailedRows int         `json:"failed_rows"`
 	Failed     []FailedRow `json:"failed" nullable:"false" doc:"The first of the rows that could not be used."`
+
+	SkippedColumns []string `json:"skipped_columns,omitempty" doc:"The other columns, by name or else by number."`
 }
 
 // Admission is the decision to accept a sign-up.

@@ -31,7 +31,8 @@ type Sheet struct {
 func (s *Sheet) Drop(n int) { s.Rows, s.Lines = s.Rows[n:], s.Lines[n:] }
 
 // Read returns a file as it is split by each separator that it may have. The split in which the most rows have a
-// key, such as an address, comes first. The error is Invalid for a file that is empty or too large.
+// key, such as an address, comes first. A JSON array is one column. The error is Invalid for a file that is empty or
+// too large, or is malformed JSON.
 func Read(r io.Reader, isKey func(cell string) bool) ([]Sheet, error) {
 	file, err := io.ReadAll(io.LimitReader(Normalize(r), MaxBytes+1))
 	if err != nil {
@@ -45,6 +46,10 @@ func Read(r io.Reader, isKey func(cell string) bool) ([]Sheet, error) {
 	}
 	if !utf8.Valid(file) { // as Excel saves it by default
 		file, _ = charmap.Windows1252.NewDecoder().Bytes(file)
+	}
+	if arrayStart.Match(file) {
+		array, err := readArray(file)
+		return []Sheet{array}, err
 	}
 	separators := ",;\t"
 	if first, rest, _ := bytes.Cut(file, []byte("\n")); bytes.HasPrefix(first, []byte("sep=")) && len(first) == len("sep=,") {
@@ -73,40 +78,18 @@ func split(file []byte, separator rune) (s Sheet) {
 			return s // end of file, or an invalid separator
 		}
 		for i, cell := range row {
-			if rest, ok := strings.CutPrefix(cell, "'"); ok && isFormula(rest) {
-				cell = rest
-			}
-			row[i] = norm.NFC.String(strings.Join(strings.Fields(cell), " "))
+			row[i] = tidy(unescape(cell))
 		}
 		line, _ := r.FieldPos(0)
 		s.Rows, s.Lines = append(s.Rows, row), append(s.Lines, line)
 	}
 }
 
+func tidy(cell string) string { return norm.NFC.String(strings.Join(strings.Fields(cell), " ")) }
+
 // ParseBool reads true and false as people type them, and as spreadsheets save them in common languages.
 func ParseBool(cell string) (on, ok bool) {
 	cell = strings.ToLower(cell)
 	on = slices.Contains(strings.Fields("true t yes y on 1 x wahr vrai verdadero verdadeiro vero waar"), cell)
 	return on, on || slices.Contains(strings.Fields("false f no n off 0 falsch faux falso onwaar"), cell)
-}
-
-func isFormula(cell string) bool {
-	return cell != "" && strings.ContainsRune("=+-@\t\r", rune(cell[0]))
-}
-
-// Encode returns rows as CSV. A cell that a spreadsheet would run as a formula gets an apostrophe, which Read removes.
-func Encode(rows [][]string) []byte {
-	var file bytes.Buffer
-	w := csv.NewWriter(&file)
-	for _, row := range rows {
-		row = slices.Clone(row)
-		for i, cell := range row {
-			if isFormula(cell) {
-				row[i] = "'" + cell
-			}
-		}
-		_ = w.Write(row) // to memory
-	}
-	w.Flush()
-	return file.Bytes()
 }

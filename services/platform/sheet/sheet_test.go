@@ -51,6 +51,26 @@ func TestFormulasAreWrittenAsTextAndReadBack(t *testing.T) {
 	}
 }
 
+func TestACellStaysTextWhereTheSeparatorIsASemicolon(t *testing.T) {
+	t.Parallel()
+	rows := [][]string{{"a;=2+2", "b;=2+2;c", `say "hi"`}}
+	file := sheet.Encode(rows)
+	if want := `"a;=2+2","b;'=2+2;c","say ""hi"""` + "\n"; string(file) != want {
+		t.Errorf("the file is %q, want %q", file, want)
+	}
+	if all, err := sheet.Read(bytes.NewReader(file), isKey); err != nil || !reflect.DeepEqual(all[0].Rows, rows) {
+		t.Errorf("it reads as %+v, %v", all, err)
+	}
+}
+
+func TestAMistakeInTheFirstRowDoesNotChooseTheColumn(t *testing.T) {
+	t.Parallel()
+	all, err := sheet.Read(strings.NewReader("a,x.example\nb.example,spam\nc.example,spam\n"), isKey)
+	if got := all[0].KeyColumns(isKey); err != nil || !slices.Equal(got, []int{0}) {
+		t.Errorf("the columns are %v, %v", got, err)
+	}
+}
+
 func TestAnEmptyOrHugeFileIsRefused(t *testing.T) {
 	t.Parallel()
 	for file, says := range map[string]string{"\ufeff\r\n": "is empty", strings.Repeat("a", sheet.MaxBytes+1): "split it"} {

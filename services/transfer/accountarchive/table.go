@@ -68,8 +68,9 @@ var valueChecks = map[string]func(string) bool{
 func (t *table) findValues() bool {
 	for i, row := range t.Rows {
 		for kind, isValue := range valueChecks {
-			if t.account = slices.IndexFunc(row, isValue); t.account >= 0 && (t.kind == "" || t.kind == kind) {
+			if slices.ContainsFunc(row, isValue) && (t.kind == "" || t.kind == kind) {
 				t.Drop(i)
+				t.account = t.KeyColumns(isValue)[0]
 				return true
 			}
 		}
@@ -167,12 +168,7 @@ func last(row []string, address *regexp.Regexp) int {
 }
 
 // title returns the title of the list to which the account of a row belongs.
-func (t *table) title(row []string) string {
-	if i := t.titleAt(row); i >= 0 && i < len(row) {
-		return row[i]
-	}
-	return ""
-}
+func (t *table) title(row []string) string { return sheet.Cell(row, t.titleAt(row)) }
 
 // titleAt returns the column of the title: the one with that name, or else the first other cell
 // that is not empty, or -1.
@@ -205,12 +201,7 @@ func (im *importer) importTable(ctx context.Context, t *table) error {
 }
 
 // value returns the address, URL or domain in a row.
-func (t *table) value(row []string) string {
-	if t.account < len(row) {
-		return row[t.account]
-	}
-	return ""
-}
+func (t *table) value(row []string) string { return sheet.Cell(row, t.account) }
 
 func (im *importer) importRow(ctx context.Context, t *table, row []string) error {
 	if valueChecks[t.kind] != nil {

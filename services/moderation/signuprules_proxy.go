@@ -1,0 +1,43 @@
+package moderation
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+
+	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/social"
+)
+
+// Behind a proxy that the nodes do not trust, all clients have its address, and a rule for that applies to everybody.
+
+// localNetworks are those from which a proxy usually connects.
+var localNetworks = []netip.Prefix{
+	netip.MustParsePrefix("127.0.0.1/32"), netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("fd00::/8"),
+	netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"), netip.MustParsePrefix("192.168.0.0/16"),
+}
+
+const proxyAdvice = "behind a proxy, the nodes need --trusted-proxies"
+
+// checkNotProxy refuses a network that is local, if the nodes are known to be behind a proxy that they do not trust.
+func (s *Service) checkNotProxy(value string) error {
+	if network, _ := policy.ParseNetwork(value); s.UntrustedProxy && slices.ContainsFunc(localNetworks, network.Overlaps) {
+		return social.InvalidField("value", "may include your proxy, whose address all clients have; %s", proxyAdvice)
+	}
+	return nil
+}
+
+// checkSparesOthers is the stricter check, for a network that gets no access or that comes from somebody else's list.
+func (s *Service) checkSparesOthers(ctx context.Context, by staff, value string) error {
+	network, _ := policy.ParseNetwork(value)
+	client, _ := policy.ParseNetwork(ratelimit.Client(ctx))
+	covers := func(local netip.Prefix) bool { return network.Overlaps(local) && network.Bits() <= local.Bits() }
+	switch {
+	case by != operator && network.Overlaps(client):
+		return social.InvalidField("value", "includes your own address, and would lock you out; %s", proxyAdvice)
+	case slices.ContainsFunc(localNetworks, covers):
+		return social.InvalidField("value", "includes local addresses, and could lock everybody out; %s", proxyAdvice)
+	}
+	return s.checkNotProxy(value)
+}
