@@ -171,36 +171,42 @@ func (j job[T]) askOne(ctx context.Context, node p2p.NodeID) (out T, err error) 
 
 // attempt is the result of one attempt.
 type attempt[T any] struct {
-	out T
-	err error
+	out      T
+	err      error
+	isSecond bool
 }
 
 // hedge runs first and, if it takes longer than most calls, also second, as the retry
 // budget allows. It returns the first good answer and cancels the other call. The result
-// both reports whether both were run.
+// both reports whether both were run. If they both fail, the error is that of second, which may stand for more owners.
 func hedge[T any](ctx context.Context, s *Store, op Op, first, second func(context.Context) (T, error)) (out T, both bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answers := make(chan attempt[T], 2) // buffered, so that no sender blocks
-	start := func(try func(context.Context) (T, error)) {
+	start := func(try func(context.Context) (T, error), isSecond bool) {
 		s.spawn(func() {
 			out, err := try(ctx)
-			answers <- attempt[T]{out, err}
+			answers <- attempt[T]{out, err, isSecond}
 		})
 	}
-	start(first)
+	start(first, false)
 	patience := time.NewTimer(s.cfg.Router.HedgeAfter(op))
 	defer patience.Stop()
 	for waiting := 1; ; {
 		select {
 		case a := <-answers:
-			waiting--
-			if waiting == 0 || !retryable(a.err) {
+			if !retryable(a.err) {
 				return a.out, both, a.err
+			}
+			if a.isSecond || !both {
+				err = a.err
+			}
+			if waiting--; waiting == 0 {
+				return out, both, err
 			}
 		case <-patience.C:
 			if s.cfg.Router.Again() {
-				start(second)
+				start(second, true)
 				both = true
 				waiting++
 			}
