@@ -107,7 +107,7 @@ func (in inbound) onceAs(ctx context.Context, name string, apply func() (receive
 		ms = append(ms, store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Put, Value: ms[0].Value})
 	}
 	if r.Type == "Follow" {
-		ms = append(ms, job{Actor: in.actor.ID, Kind: schema.AnswerFollow, Subject: r.Target}.Put())
+		ms = append(ms, job{Actor: in.actor.ID, Kind: schema.AnswerFollow, Subject: r.Target, Ended: applied.IsRefused}.Put())
 	}
 	return in.write(ctx, ms...)
 }
@@ -151,7 +151,7 @@ func (in inbound) begin(ctx context.Context) (r received, err error) {
 		return r, in.graph.Block(ctx, who, who.User, r.Target)
 	}
 	if err = in.graph.Follow(ctx, who, who.User, r.Target); social.KindOf(err) == social.Forbidden {
-		err = nil // the answer is a Reject
+		r.IsRefused, err = true, nil // the answer is a Reject
 	}
 	return r, err
 }

@@ -29,6 +29,8 @@ type ReceivedActivity struct {
 	Published time.Time `json:"published,omitzero"`
 	// Overtaken is set if the activity arrived after its Undo, and so had no effect.
 	Overtaken bool `json:"overtaken,omitempty"`
+	// IsRefused is set while a Follow that is not allowed is being handled.
+	IsRefused bool `json:"-"`
 }
 
 // LatestKey returns the key of an account's latest activity with the same type and target.
@@ -167,7 +169,7 @@ type FederationJob struct {
 	Followers bool     `json:"followers,omitempty"`
 	// Relays is set in the job that sends a deletion to the relays, and to nobody else.
 	Relays bool `json:"relays,omitempty"`
-	// Ended is set if the job follows from the removal of a row of Action.
+	// Ended is set if the job follows from the removal of a row of Action, or from the refusal of a Follow.
 	Ended bool `json:"ended,omitempty"`
 	// Undone is the ID of a Follow whose Undo was sent while nodes were unreachable.
 	Undone string `json:"undone,omitempty"`
