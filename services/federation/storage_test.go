@@ -12,6 +12,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
 	"grapevine/testnet/simcluster"
@@ -97,6 +98,7 @@ func TestRemoteContentExpires(t *testing.T) {
 	inboundCases(t, layout{Nodes: 3, Copies: 2, Bare: true},
 		(*inboundWorld).whatMembersHaveInteractedWithStays,
 		(*inboundWorld).aSteadyStreamLevelsOff,
+		(*inboundWorld).nothingExpiresWhileANodeMayHaveABookmark,
 	)
 }
 
@@ -117,6 +119,32 @@ func (w *inboundWorld) logInAgain() {
 		w.Tokens[name] = session.Session.Token
 	}
 	w.ada, w.bob = w.As("ada", 0), w.As("bob", 0)
+}
+
+func (w *inboundWorld) nothingExpiresWhileANodeMayHaveABookmark() {
+	var ids []string
+	for i := range 8 {
+		a := w.known(fmt.Sprint("author", i))
+		ids = append(ids, w.create(a, a.Note("old")).ID)
+	}
+	w.advance((social.DefaultRemoteDays + 1) * day)
+	down := 0
+	for w.OwnsSlot(down, schema.LastPurge().Slot) { // without the settings' owners, nothing is swept anyway
+		down++
+	}
+	w.Crash(down)
+	time.Sleep(time.Minute)
+	for _, n := range w.Nodes {
+		if n.Up {
+			w.Succeeds(n.Federation().Sweep(w.ctx))
+		}
+	}
+	w.Start(down)
+	w.Converge()
+	w.logInAgain()
+	for _, id := range ids {
+		w.view(id)
+	}
 }
 
 func (w *inboundWorld) whatMembersHaveInteractedWithStays() {

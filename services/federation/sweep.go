@@ -106,6 +106,9 @@ func (c community) sweepAccount(ctx context.Context, e store.Entry) (err error) 
 	if ms := users.DomainRuleChanges(a.User, a.Actor, c.ruleFor(a)); ms != nil {
 		return c.write(ctx, ms...)
 	}
+	if !c.cfg.Steady() { // an unreachable node may have a member's bookmark or follow, or the end of a suspension
+		return nil
+	}
 	// In the other order, the Follow of a purged follow would expire before its Reject is made from it.
 	if err := cmp.Or(c.expireContent(ctx, a.ID), c.purge(ctx, a)); err != nil {
 		return err
