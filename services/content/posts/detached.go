@@ -3,7 +3,6 @@ package posts
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"grapevine/crdt"
@@ -17,15 +16,15 @@ import (
 // is a block between them and its author. A detached reply and those below it form a thread of their own. The first author's
 // own posts are never detached. This is decided when a thread is read, so it covers late replies and ends with the block.
 
-// detachment says whether a reply is detached.
+// detachment says whether a reply is detached, as the zero value is.
 type detachment struct {
-	isDetached bool
+	isAttached bool
 	hiddenBy   string
 }
 
-// detachments decides on replies with the same hosts. It skips nil ones, and what cannot be read.
+// detachments decides on replies with the same hosts. It skips nil ones.
 func (s *Service) detachments(ctx context.Context, first, parent string, replies []*view) ([]detachment, error) {
-	found := make([]detachment, len(replies))
+	found := slices.Repeat([]detachment{{isAttached: true}}, len(replies))
 	for _, host := range slices.Compact([]string{parent, first}) {
 		var authors []string
 		var keys []store.Key
@@ -39,7 +38,7 @@ func (s *Service) detachments(ctx context.Context, first, parent string, replies
 			continue
 		}
 		blocked, err := s.relations.Blocked(ctx, host, authors)
-		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+		if err != nil {
 			return nil, err
 		}
 		hidden, err := s.hiddenReplies(ctx, host, keys)
@@ -48,9 +47,9 @@ func (s *Service) detachments(ctx context.Context, first, parent string, replies
 		}
 		for n, i := range places {
 			if n < len(hidden) && hidden[n].Exists() {
-				found[i] = detachment{true, host}
+				found[i] = detachment{hiddenBy: host}
 			}
-			found[i].isDetached = found[i].isDetached || blocked[authors[n]]
+			found[i].isAttached = found[i].isAttached && !blocked[authors[n]]
 		}
 	}
 	return found, nil
@@ -58,10 +57,10 @@ func (s *Service) detachments(ctx context.Context, first, parent string, replies
 
 // hiddenReplies reads some rows of a host, or returns none if it has never hidden a reply.
 func (s *Service) hiddenReplies(ctx context.Context, host string, keys []store.Key) ([]crdt.Row, error) {
-	if a, err := s.self(ctx, social.Identity{User: host}); err != nil || !a.hidesReplies {
+	if a, err := s.accounts(ctx, host); err != nil || !a[0].hidesReplies {
 		return nil, err
 	}
-	return optional(s.rows.GetMany(ctx, keys))
+	return s.rows.GetMany(ctx, keys)
 }
 
 // lineage is the path from the first post of a thread to one of its posts.
@@ -69,15 +68,22 @@ type lineage struct {
 	above      []string // the ids of the ancestors, the farthest first
 	first      string   // the author of the first post
 	isDetached bool     // further ancestors were cut off
+	// isPartial means that a host is unreachable, so that nobody can tell which replies below the post are detached.
+	isPartial bool
 }
 
 // lineageOf follows a post upwards until a detached reply. Whoever has hidden a reply still sees it in its place.
-func (s *Service) lineageOf(ctx context.Context, viewer, id string, limit int) (l lineage, _ error) {
-	ids, err := s.above(ctx, id, "", limit)
-	if err != nil {
+func (s *Service) lineageOf(ctx context.Context, viewer, id string) (l lineage, _ error) {
+	ids, err := s.above(ctx, id, "", maxWhole)
+	if err = l.unlessPartial(ctx, err); err != nil {
 		return l, err
 	}
-	path, err := paging.Reachable(ctx, append(slices.Clip(ids), id), s.load)
+	load := func(ctx context.Context, ids []string) ([]*view, error) {
+		views, err := s.load(ctx, ids)
+		l.isPartial = l.isPartial || err != nil
+		return views, err
+	}
+	path, err := paging.Reachable(ctx, append(slices.Clip(ids), id), load)
 	l.above = ids
 	for i, v := range path {
 		if v == nil {
@@ -87,14 +93,19 @@ func (s *Service) lineageOf(ctx context.Context, viewer, id string, limit int) (
 			continue
 		}
 		found, err := s.detachments(ctx, l.first, path[i-1].post.Author, path[i:i+1])
-		if err != nil {
+		if err = l.unlessPartial(ctx, err); err != nil {
 			return l, err
 		}
-		if found[0].isDetached && !found[0].isOwn(viewer) {
-			l = lineage{ids[i:], v.post.Author, true}
+		if len(found) > 0 && !found[0].isAttached && !found[0].isOwn(viewer) {
+			l.above, l.first, l.isDetached = ids[i:], v.post.Author, true
 		}
 	}
 	return l, err
+}
+
+func (l *lineage) unlessPartial(ctx context.Context, err error) error {
+	l.isPartial = l.isPartial || err != nil
+	return paging.UnlessPartial(ctx, err)
 }
 
 func (d detachment) isOwn(viewer string) bool { return viewer != "" && d.hiddenBy == viewer }
@@ -104,7 +115,7 @@ func (s *Service) IsDetached(ctx context.Context, p social.Post) (bool, error) {
 	if p.ReplyTo == "" {
 		return false, nil
 	}
-	l, err := s.lineageOf(ctx, "", p.ID, maxAncestors)
+	l, err := s.lineageOf(ctx, "", p.ID)
 	return l.isDetached, err
 }
 
@@ -114,7 +125,7 @@ func (s *Service) HideReply(ctx context.Context, who social.Identity, id string)
 	if err != nil {
 		return err
 	}
-	l, err := s.lineageOf(ctx, who.User, reply.ID, maxWhole)
+	l, err := s.lineageOf(ctx, who.User, reply.ID)
 	if err != nil {
 		return err
 	}

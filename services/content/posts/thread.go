@@ -42,11 +42,14 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 	if err != nil {
 		return none, err
 	}
-	root, ancestors, first, err := s.withAncestors(ctx, viewer, id, maxAncestors)
+	root, ancestors, line, err := s.withAncestors(ctx, viewer, id, maxAncestors)
 	if err != nil {
 		return none, err
 	}
-	w := walk{Service: s, viewer: viewer, first: first, filter: inThread, limit: valid.Limit, depth: maxDepth, visits: maxDescendants}
+	w := walk{
+		Service: s, viewer: viewer, line: line,
+		filter: inThread, limit: valid.Limit, depth: maxDepth, visits: maxDescendants,
+	}
 	if from, err = w.wholePath(ctx, root.post.ID, from); err != nil {
 		return none, err
 	}
@@ -73,11 +76,11 @@ func (s *Service) WholeThread(ctx context.Context, viewer social.Identity, id st
 
 // authorFirst returns WholeThread with up to limit of the descendants that follow the first skip.
 func (s *Service) authorFirst(ctx context.Context, viewer social.Identity, id string, skip, limit int) (none social.Thread[*social.Post], _ error) {
-	root, ancestors, first, err := s.withAncestors(ctx, viewer, id, maxWhole)
+	root, ancestors, line, err := s.withAncestors(ctx, viewer, id, maxWhole)
 	if err != nil {
 		return none, err
 	}
-	w := walk{Service: s, viewer: viewer, first: first, limit: maxWhole, depth: maxWhole, visits: maxWhole}
+	w := walk{Service: s, viewer: viewer, line: line, limit: maxWhole, depth: maxWhole, visits: maxWhole}
 	if _, err := w.under(ctx, root.post.ID, nil); err != nil {
 		return none, err
 	}
@@ -146,20 +149,21 @@ func threadCursor(cursor string) ([]string, error) {
 }
 
 // withAncestors returns a post, or the original of a repost, and up to limit posts above it, the
-// farthest first. Those that the viewer may not see are omitted, but count towards the limit. first is the author of the thread.
-func (s *Service) withAncestors(ctx context.Context, viewer social.Identity, id string, limit int) (post resolved, up []resolved, first string, err error) {
+// farthest first. Those that the viewer may not see are omitted, but count towards the limit.
+func (s *Service) withAncestors(
+	ctx context.Context, viewer social.Identity, id string, limit int,
+) (post resolved, up []resolved, l lineage, err error) {
 	if post, err = s.confirmed(ctx, viewer, id); err != nil {
-		return post, nil, "", err
+		return post, nil, l, err
 	}
 	post = resolved{view: post.subject()}
 	if post.post.Origin != nil && !viewer.Anonymous() && s.federation != nil {
 		s.federation.CompleteThread(ctx, post.post)
 	}
-	l, err := s.lineageOf(ctx, viewer.User, post.post.ID, limit)
-	if err == nil {
-		up, err = s.resolveReachable(ctx, viewer, l.above)
+	if l, err = s.lineageOf(ctx, viewer.User, post.post.ID); err == nil {
+		up, err = s.resolveReachable(ctx, viewer, l.above[max(len(l.above)-limit, 0):])
 	}
-	return post, slices.DeleteFunc(up, func(v resolved) bool { return v.view == nil }), l.first, err
+	return post, slices.DeleteFunc(up, func(v resolved) bool { return v.view == nil }), l, err
 }
 
 // resolveReachable is like resolve. Posts that cannot be read count as hidden.
@@ -168,19 +172,16 @@ func (s *Service) resolveReachable(ctx context.Context, viewer social.Identity, 
 }
 
 // above returns the ids of up to limit posts above one, the farthest first, whoever may see them. They begin with
-// top if it is among them.
-func (s *Service) above(ctx context.Context, id, top string, limit int) (ids []string, _ error) {
+// top if it is among them. With an error, it returns those that it has found.
+func (s *Service) above(ctx context.Context, id, top string, limit int) (ids []string, err error) {
 	for len(ids) < limit && id != top {
-		views, err := paging.Reachable(ctx, []string{id}, s.load)
-		if err != nil {
-			return nil, err
-		}
-		if views[0] == nil || views[0].post.ReplyTo == "" {
+		var views []*view
+		if views, err = s.load(ctx, []string{id}); err != nil || views[0] == nil || views[0].post.ReplyTo == "" {
 			break
 		}
 		id = views[0].post.ReplyTo
 		ids = append(ids, id)
 	}
 	slices.Reverse(ids)
-	return ids, nil
+	return ids, err
 }

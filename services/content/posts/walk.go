@@ -14,7 +14,7 @@ import (
 type walk struct {
 	*Service
 	viewer  social.Identity
-	first   string            // the author of the thread
+	line    lineage           // of the post at which it begins
 	filter  social.PostFilter // a reply that it excludes hides those below it
 	limit   int               // of found
 	depth   int               // limit of level
@@ -32,7 +32,7 @@ type walk struct {
 func (w *walk) wholePath(ctx context.Context, root string, path []string) (whole []string, _ error) {
 	for _, id := range path {
 		between, err := w.above(ctx, id, root, w.depth)
-		if err != nil {
+		if err = paging.UnlessPartial(ctx, err); err != nil {
 			return nil, err
 		}
 		if len(between) > 0 && between[0] == root { // otherwise it was deleted
@@ -46,7 +46,7 @@ func (w *walk) wholePath(ctx context.Context, root string, path []string) (whole
 // under traverses the replies to parent, starting after the post at the path from. It
 // reports whether it stopped before the end.
 func (w *walk) under(ctx context.Context, parent string, from []string) (stopped bool, err error) {
-	if w.level == w.depth {
+	if w.level == w.depth || w.line.isPartial {
 		return false, nil
 	}
 	after := ""
@@ -106,19 +106,22 @@ func (w *walk) wanted(ctx context.Context, parent string, ids []string) (seen []
 	return seen, passable, nil
 }
 
-// skipDetached makes the detached replies to a post count as absent, except for the viewer who has hidden them.
+// skipDetached makes the detached replies to a post count as absent, except for the viewer who has hidden them. So does
+// it with those of which it cannot tell.
 func (w *walk) skipDetached(ctx context.Context, parent string, ids []string, replies []resolved) error {
-	views, err := paging.Reachable(ctx, append([]string{parent}, ids...), w.load)
-	if err != nil {
-		return err
-	}
-	var answered string
-	if views[0] != nil {
-		answered = views[0].post.Author
-	}
-	found, err := w.detachments(ctx, w.first, answered, views[1:])
+	found, err := paging.Reachable(ctx, ids, func(ctx context.Context, ids []string) ([]detachment, error) {
+		views, err := w.load(ctx, append([]string{parent}, ids...))
+		if err != nil {
+			return nil, err
+		}
+		var answered string
+		if views[0] != nil {
+			answered = views[0].post.Author
+		}
+		return w.detachments(ctx, w.line.first, answered, views[1:])
+	})
 	for i, d := range found {
-		if replies[i].hidden = d.isOwn(w.viewer.User); d.isDetached && !replies[i].hidden {
+		if replies[i].hidden = d.isOwn(w.viewer.User); !d.isAttached && !replies[i].hidden {
 			replies[i] = resolved{absent: true}
 		}
 	}
