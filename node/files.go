@@ -61,6 +61,7 @@ func (n *Node) startFiles() *files.Service {
 	}
 	return files.New(files.Config{
 		Rows: n.store, Blocks: n.blocks, Now: n.deps.Now,
+		Purged:      func(ctx context.Context) func(...string) bool { return n.media.Purged(ctx) },
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
 	})
 }

@@ -19,6 +19,7 @@ const protoMedia = "node/media/5"
 func (n *Node) startMedia(metrics prometheus.Registerer, rules *policy.Service) *media.Service {
 	service := media.New(media.Config{
 		Rows: n.store, Files: n.files, Dir: n.deps.Uploads, Converter: n.cfg.Converter, FFmpeg: n.cfg.FFmpeg, Screen: rules.Screen, Log: n.log,
+		Version:  n.version,
 		MaxBytes: int64(n.cfg.MaxUploadMB) << 20, MaxPixels: n.cfg.MaxMegapixels * 1_000_000, HasFederated: rules.HasFederated, Now: n.deps.Now,
 		Remote: media.RemoteConfig{
 			Fetch: n.federation.FetchFile, Refuses: n.federation.RefusesFile, Dir: n.deps.RemoteMedia, CacheBytes: int64(n.cfg.RemoteMediaMB) << 20,
@@ -30,6 +31,7 @@ func (n *Node) startMedia(metrics prometheus.Registerer, rules *policy.Service) 
 	})
 	n.media = service
 	n.deps.Transport.Handle(protoMedia, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) { return service.Answer(request) })
+	n.sweep(service.ListSums())
 	n.parts.add("downloads of remote media", service.Close)
 	n.parts.add("purges", n.onceServing(func(ctx context.Context) {
 		service.ApplyPurges(ctx, n.blocks.Purge, func(err error) { n.log.Error("could not delete purged files; will retry", "error", err) })

@@ -207,6 +207,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
 		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, HandleDomain: func() string { return n.foreign.Known().HandleDomain },
 		Watermarks: n.store.Watermarks(), PartitionOf: (*liveRing)(n).PartitionOf,
+		Steady: n.store.Steady, AlertAutoDelete: accounts.AlertAutoDelete,
 	})
 	timelines := n.startTimelines(postService)
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))

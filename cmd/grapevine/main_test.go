@@ -68,6 +68,8 @@ func runScripts(t *testing.T, dir string, env ...string) {
 			"write":   write,
 			"written": written,
 			"signup":  signUp,
+			"picture": postPicture,
+			"capture": capture,
 
 			"list-tar": listTar,
 		},
@@ -186,6 +188,25 @@ func signUp(ts *testscript.TestScript, _ bool, args []string) {
 	s, err := client.New("http://"+args[0]).SignUp(context.Background(), in)
 	ts.Check(err)
 	ts.Setenv("GRAPEVINE_ACCOUNT_TOKEN", s.Session.Token)
+}
+
+// postPicture posts $PICTURE with $GRAPEVINE_ACCOUNT_TOKEN, and sets $POST: picture HOST:PORT.
+func postPicture(ts *testscript.TestScript, _ bool, args []string) {
+	c := client.New("http://"+args[0], client.WithToken(ts.Getenv("GRAPEVINE_ACCOUNT_TOKEN")))
+	m, err := c.Upload(context.Background(), strings.NewReader(ts.ReadFile(ts.Getenv("PICTURE"))), "")
+	ts.Check(err)
+	p, err := c.Post(context.Background(), client.NewPost{Media: []string{m.ID}})
+	ts.Check(err)
+	ts.Setenv("POST", p.ID)
+}
+
+// capture sets a variable to the first group of a pattern in the last standard error: capture NAME PATTERN.
+func capture(ts *testscript.TestScript, _ bool, args []string) {
+	match := regexp.MustCompile(args[1]).FindStringSubmatch(ts.ReadFile("stderr"))
+	if match == nil {
+		ts.Fatalf("no match for %s", args[1])
+	}
+	ts.Setenv(args[0], match[1])
 }
 
 // path returns the path of the grapevine command in the script's PATH.

@@ -112,7 +112,10 @@ func (v *autoDeleteVerb) Run(c *console) error {
 			KeepLikes: *cmp.Or(v.KeepLikes, &was.KeepLikes), KeepReposts: *cmp.Or(v.KeepReposts, &was.KeepReposts),
 		}
 		if err == nil && d != was && d.Days > 0 {
-			err = v.confirm(c, "delete posts that are older than %d days, now and from now on", d.Days)
+			var posts int
+			if posts, err = as.CountAutoDelete(c.ctx, d); err == nil {
+				err = v.confirm(c, "delete posts that are older than %d days: %d now, and others as they age", d.Days, posts)
+			}
 		}
 		if err == nil && d != was {
 			err = as.SetAutoDelete(c.ctx, d)

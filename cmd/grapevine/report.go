@@ -121,6 +121,7 @@ type resolveVerb struct {
 	Assignee    string     `placeholder:"ACCOUNT" help:"With assign: the moderator who takes the report on. By default, you."`
 	Profile     bool       `help:"With remove and purge: apply it to the profile of the reported account."`
 	lasting     `embed:""`
+	purging     `embed:""`
 	actionFlags `embed:""`
 }
 
@@ -135,16 +136,16 @@ silence and suspend also resolve all other users' reports about the account, and
 
 func (v *resolveVerb) Run(c *console) error {
 	n := social.NewAction{Action: v.Action, Report: v.ID, Reason: v.Reason, EndsAt: v.end(), Item: social.Item{Profile: v.Profile}}
-	if v.Assignee != "" {
+	if n.Confirm = v.Confirm; v.Assignee != "" {
 		n.Assignee = accountRef(v.Assignee)
 	}
 	if !strings.Contains(v.ID, ",") {
 		return v.moderate(c, v.destructive, n)
 	}
-	if v.Profile {
-		return usage{errors.New("--profile takes one report at a time")}
+	if v.Profile || v.Confirm != "" {
+		return usage{errors.New("--profile and --confirm take one report at a time")}
 	}
-	return v.confirmed(c, v.destructive, n, func(as *client.Client) error {
+	return v.confirmed(c, v.destructive, n, func(as *client.Client, n social.NewAction) error {
 		out, err := as.ModerateReports(c.ctx, social.NewBulkAction{Action: n.Action, Reports: strings.Split(v.ID, ","), Reason: n.Reason, Assignee: n.Assignee, EndsAt: n.EndsAt})
 		if err != nil {
 			return err
@@ -175,6 +176,7 @@ type postVerb struct {
 	ID          string     `arg:"" help:"The ID of the post or message, the name of the channel, BUCKET/KEY, or the account."`
 	Action      social.Act `arg:"" enum:"remove,mark_sensitive,restore,purge" help:"One of ${enum}."`
 	Media       string     `placeholder:"ID" help:"With purge: destroy only this one of its files."`
+	purging     `embed:""`
 	actionFlags `embed:""`
 }
 
@@ -187,7 +189,7 @@ purge also destroys its files on every node, refuses them from then on, and name
 }
 
 func (v *postVerb) Run(c *console, called *kong.Context) error {
-	n := social.NewAction{Action: v.Action, Reason: v.Reason, Media: v.Media}
+	n := social.NewAction{Action: v.Action, Reason: v.Reason, Media: v.Media, Confirm: v.Confirm}
 	switch called.Selected().Name {
 	case "post":
 		n.Post = v.ID

@@ -47,7 +47,7 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 
 // moderate performs an action, and prints its entry of the audit log.
 func (s staff) moderate(c *console, d destructive, n social.NewAction) error {
-	return s.confirmed(c, d, n, func(as *client.Client) error {
+	return s.confirmed(c, d, n, func(as *client.Client, n social.NewAction) error {
 		a, err := as.Moderate(c.ctx, n)
 		if err != nil {
 			return err
@@ -60,14 +60,19 @@ func (s staff) moderate(c *console, d destructive, n social.NewAction) error {
 }
 
 // confirmed is do for an action. It asks for confirmation if the action deletes something or logs someone out.
-func (s staff) confirmed(c *console, d destructive, n social.NewAction, act func(*client.Client) error) error {
+func (s staff) confirmed(
+	c *console, d destructive, n social.NewAction, act func(*client.Client, social.NewAction) error,
+) error {
 	return s.do(c, func(as *client.Client) error {
-		if loss := describeLoss(n); loss != "" {
-			if err := d.confirm(c, "%s", loss); err != nil {
-				return err
-			}
+		var err error
+		if n.Action == social.ActPurge {
+			n.Confirm, err = confirmPurge(c, d, as, n)
+		} else if loss := describeLoss(n); loss != "" {
+			err = d.confirm(c, "%s", loss)
 		}
-		err := act(as)
+		if err == nil {
+			err = act(as, n)
+		}
 		if p, ok := errors.AsType[*client.Problem](err); ok && (p.Field == "reason" || p.Field == "assignee" || p.Field == "only" || p.Field == "media" || p.Field == "ends_at") {
 			return usage{errors.New("--" + strings.Replace(p.Field, "ends_at", "days", 1) + " " + strings.TrimPrefix(p.Detail, p.Field+" "))}
 		}
@@ -84,13 +89,16 @@ func describeLoss(n social.NewAction) string {
 	if n.Report != "" {
 		account, post = "the account of report "+n.Report, "the post of report "+n.Report
 	}
+	if n.Report != "" && n.Profile {
+		post = "the profile of report " + n.Report
+	}
 	switch n.Action {
 	case social.ActDelete:
 		return "delete " + account + " for good"
 	case social.ActSuspend:
 		return "suspend " + account + " and end its logins"
 	case social.ActRemove:
-		return "delete " + post + " for good"
+		return "remove " + post + ", which only granting an appeal can undo"
 	case social.ActPurge:
 		return "delete " + post + ", and destroy its files and all their copies for good"
 	case social.ActDismiss:

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net/url"
 
 	"grapevine/services/social"
 )
@@ -44,4 +45,15 @@ func (c *Client) AutoDelete(ctx context.Context) (out AutoDelete, err error) {
 // SetAutoDelete replaces that.
 func (c *Client) SetAutoDelete(ctx context.Context, in AutoDelete) error {
 	return c.call(ctx, "PUT", "/v1/auto-delete", in, nil)
+}
+
+// CountAutoDelete returns how many posts of the client's account a rule would delete now.
+func (c *Client) CountAutoDelete(ctx context.Context, in AutoDelete) (posts int, _ error) {
+	for after := ""; ; {
+		var out social.AutoDeleteCount
+		err := c.call(ctx, "POST", "/v1/auto-delete/count?after="+url.QueryEscape(after), in, &out)
+		if posts, after = posts+out.Posts, out.Next; err != nil || after == "" {
+			return posts, err
+		}
+	}
 }

@@ -15,6 +15,9 @@ import (
 type (
 	Item                = social.Item
 	Purged              = social.Purged
+	PurgePlan           = social.PurgePlan
+	FileUse             = social.FileUse
+	UseKind             = social.UseKind
 	SignUpList          = social.SignUpList
 	SignUpEffect        = social.SignUpEffect
 	NewSignUpRule       = social.NewSignUpRule
@@ -43,6 +46,16 @@ const (
 	ActAddSignUpRule     = social.ActAddSignUpRule
 	ActRemoveSignUpRule  = social.ActRemoveSignUpRule
 	ActImportSignUpRules = social.ActImportSignUpRules
+)
+
+// The values of UseKind.
+const (
+	UsePost      = social.UsePost
+	UseProfile   = social.UseProfile
+	UseObject    = social.UseObject
+	UseCommunity = social.UseCommunity
+	UseEvidence  = social.UseEvidence
+	UseOther     = social.UseOther
 )
 
 func signUpListPath(l SignUpList) string {

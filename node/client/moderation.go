@@ -39,6 +39,15 @@ func (c *Client) ModerateReports(ctx context.Context, in social.NewBulkAction) (
 	return out, c.call(ctx, "POST", moderationPath+"reports/actions", in, &out, HeaderIdempotency, in.Key)
 }
 
+// PlanPurge says what Moderate would destroy with the action purge.
+func (c *Client) PlanPurge(ctx context.Context, in social.NewAction) (out social.PurgePlan, err error) {
+	q := url.Values{
+		"report": {in.Report}, "post": {in.Post}, "object": {in.Object}, "user": {in.User}, "media": {in.Media},
+		"profile": {strconv.FormatBool(in.Profile)},
+	}
+	return out, c.call(ctx, "GET", moderationPath+"purge-plan?"+q.Encode(), nil, &out)
+}
+
 // Staff lists the moderators and admins, all on one page.
 func (c *Client) Staff(ctx context.Context) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, moderationPath+"staff", social.PageRequest{})

@@ -41,6 +41,7 @@ type (
 const (
 	AccessPasskey      = social.AccessPasskey
 	AccessSingleSignOn = social.AccessSingleSignOn
+	AccessAutoDelete   = social.AccessAutoDelete
 )
 
 // Passkeys lists the account's passkeys and security keys.

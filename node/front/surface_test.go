@@ -259,7 +259,8 @@ func (f *surface) members(schema *apiSchema, broken, value string) []member {
 			m.value = value
 		}
 		// "to" is only valid with one visibility, some fields with one action or without "post", and a report's "rules" with one reason.
-		dependent := name == "to" || schema.Properties["reason"] != nil && slices.Contains(strings.Fields("assignee rules ends_at only media message channel object profile"), name)
+		dependent := name == "to" || schema.Properties["reason"] != nil &&
+			slices.Contains(strings.Fields("assignee rules ends_at only media confirm message channel object profile"), name)
 		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 && !dependent {
 			all = append(all, m)
 		}
@@ -390,7 +391,13 @@ func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 // members is required or the other account must be followed, which the document cannot express.
 // Nor can it describe a valid credential, which only an authenticator makes.
 func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
-	if slices.Contains(map[string][]string{"add-passkey": {"credential"}, "get-passkey-ticket": {"credential"}, "ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason", "post"}, "moderate-reports": {"reason"}}[a.op.ID], field) {
+	inexpressible := map[string][]string{
+		"add-passkey": {"credential"}, "get-passkey-ticket": {"credential"}, "ask-for-reset": {"username"},
+		"revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"},
+		"restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason", "post"},
+		"moderate-reports": {"reason"}, "plan-purge": {"user", "post"},
+	}
+	if slices.Contains(inexpressible[a.op.ID], field) {
 		return false
 	}
 	return a.op.RequestBody == nil || f.doc.bodySchema(a.op) != nil || field != "body"

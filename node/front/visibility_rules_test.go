@@ -118,6 +118,7 @@ var rules = map[string]rule{
 	"report":                {id: "unreportable", body: `{"post":"{id}","reason":"spam"}`}, "appeal": {id: "list-ada", body: `{"action":"{id}","text":"x"}`},
 	"moderate": {id: "hidden", body: `{"post":"{id}","action":"remove","reason":"spam"}`}, "list-reports": {}, "list-actions": {}, "inspect-users": {}, "inspect-user": {}, "inspect-posts": {},
 	"moderate-reports": {id: "hidden", body: `{"reports":["{id}"],"action":"dismiss"}`}, "list-staff": {}, "list-user-reports": {}, "list-user-actions": {},
+	"plan-purge": {}, "count-auto-delete": {body: `{"days":0}`},
 	"list-moderation-notes": {}, "add-moderation-note": {user: "deleted", body: `{"text":"x"}`}, "remove-moderation-note": {user: "deleted", id: "list-ada"},
 	"give-reset-code": {user: "deleted"}, "set-role": {user: "deleted", body: `{"role":"admin"}`}, "get-settings": {}, "change-settings": {body: "{}"},
 	"list-filters": {}, "add-filter": {body: `{"phrase":" ","action":"hold"}`}, "remove-filter": {id: "list-ada"}, "list-invites": {}, "invite": {body: "{}"}, "end-invite": {},

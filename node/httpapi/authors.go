@@ -16,7 +16,12 @@ type AuthorControls interface {
 	UnhideReply(ctx context.Context, who social.Identity, id string) error
 	AutoDelete(ctx context.Context, who social.Identity) (social.AutoDelete, error)
 	SetAutoDelete(ctx context.Context, who social.Identity, d social.AutoDelete) error
+	CountAutoDelete(
+		ctx context.Context, who social.Identity, d social.AutoDelete, after string,
+	) (social.AutoDeleteCount, error)
 }
+
+const autoDeleteCountPath = "/v1/auto-delete/count"
 
 func (a *api) authorRoutes() {
 	tags := []string{"posts"}
@@ -52,5 +57,14 @@ func (a *api) authorRoutes() {
 		Description: "It begins within two minutes, with the oldest, and deletes up to five a minute.",
 	}, func(ctx context.Context, in *struct{ Body social.AutoDelete }) (*bodyReply[social.AutoDelete], error) {
 		return with(in.Body, a.Posts.SetAutoDelete(ctx, viewer(ctx), in.Body))
+	})
+	register(a, account, huma.Operation{
+		OperationID: "count-auto-delete", Method: http.MethodPost, Path: autoDeleteCountPath, Tags: tags,
+		DefaultStatus: http.StatusOK, Summary: "Count the posts that a rule would delete now, without saving it",
+	}, func(ctx context.Context, in *struct {
+		After string `query:"after" maxLength:"64" doc:"next from the previous response. Add up their counts."`
+		Body  social.AutoDelete
+	}) (*bodyReply[social.AutoDeleteCount], error) {
+		return with(a.Posts.CountAutoDelete(ctx, viewer(ctx), in.Body, in.After))
 	})
 }

@@ -20,6 +20,12 @@ func (f fakePosts) UnhideReply(ctx context.Context, who social.Identity, id stri
 func (f fakePosts) AutoDelete(ctx context.Context, who social.Identity) (social.AutoDelete, error) {
 	return social.AutoDelete{}, f.do(ctx, who, social.PageRequest{})
 }
+func (f fakePosts) CountAutoDelete(
+	ctx context.Context, who social.Identity, _ social.AutoDelete, after string,
+) (social.AutoDeleteCount, error) {
+	next := map[string]string{"": postID}
+	return social.AutoDeleteCount{Posts: 2, Next: next[after]}, f.do(ctx, who, social.PageRequest{})
+}
 func (f fakePosts) SetAutoDelete(ctx context.Context, who social.Identity, _ social.AutoDelete) error {
 	return f.write(ctx, who)
 }

@@ -11,6 +11,7 @@ import (
 // Casework is the part of Moderation for actions on many reports, and for an account's history and notes.
 type Casework interface {
 	ActOnReports(ctx context.Context, who social.Identity, in social.NewBulkAction) ([]social.BulkOutcome, error)
+	PlanPurge(ctx context.Context, who social.Identity, in social.NewAction) (social.PurgePlan, error)
 	Staff(ctx context.Context, who social.Identity) ([]social.User, error)
 	ReportsAbout(ctx context.Context, who social.Identity, ref, state string, pageReq social.PageRequest) (social.Page[social.Report], error)
 	LogOf(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Action], error)
@@ -19,13 +20,19 @@ type Casework interface {
 	RemoveNote(ctx context.Context, who social.Identity, ref, id string) error
 }
 
-const bulkActionsPath = "/v1/moderation/reports/actions"
+const (
+	bulkActionsPath = "/v1/moderation/reports/actions"
+	purgePlanPath   = "/v1/moderation/purge-plan"
+)
 
 func (a *api) caseworkRoutes() {
 	bulk := moderationOp("moderate-reports", http.MethodPost, "reports/actions", "Act on up to 100 reports")
 	bulk.DefaultStatus = http.StatusOK
 	bulk.Description = "The action can fail for some reports, such as those that another moderator has resolved, so check each result."
 	register(a, accountOrOperator, bulk, a.moderateReports)
+	plan := moderationOp("plan-purge", http.MethodGet, "purge-plan", "See which files a purge would destroy")
+	plan.Description = "Name its subject as for the action."
+	register(a, accountOrOperator, plan, a.planPurge)
 	register(a, accountOrOperator, moderationOp("list-staff", http.MethodGet, "staff", "List the moderators and admins, to whom reports can be assigned"),
 		func(ctx context.Context, _ *struct{}) (*pageReply[social.User], error) {
 			return whole(a.Moderation.Staff(ctx, viewer(ctx)))
@@ -79,4 +86,18 @@ func (a *api) moderateReports(ctx context.Context, in *struct {
 		}
 	}
 	return with(apitypes.ReportResults{Results: results}, err)
+}
+
+func (a *api) planPurge(ctx context.Context, in *struct {
+	Report  string `query:"report" maxLength:"64"`
+	Post    string `query:"post" maxLength:"64"`
+	Object  string `query:"object" maxLength:"1088" doc:"BUCKET/KEY."`
+	User    string `query:"user" maxLength:"321"`
+	Profile bool   `query:"profile"`
+	Media   string `query:"media" maxLength:"64" doc:"The ID of the only file to destroy."`
+}) (*bodyReply[social.PurgePlan], error) {
+	return with(a.Moderation.PlanPurge(ctx, viewer(ctx), social.NewAction{
+		Report: in.Report, Post: in.Post, User: in.User, Media: in.Media,
+		Item: social.Item{Object: in.Object, Profile: in.Profile},
+	}))
 }

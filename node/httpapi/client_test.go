@@ -279,6 +279,11 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			out, err := c.ModerateReports(ctx, client.NewBulkAction{Action: "dismiss", Reports: []string{postID, aliceID}})
 			return got(err, len(out.Results) == 2 && out.Results[0].Problem == nil && out.Results[1].Action == nil && out.Results[1].Problem.Kind() == "conflict")
 		},
+		"PlanPurge": func() error { _, err := c.PlanPurge(ctx, client.NewAction{Post: postID}); return err },
+		"CountAutoDelete": func() error {
+			n, err := c.CountAutoDelete(ctx, client.AutoDelete{Days: 1})
+			return got(err, n == 4)
+		},
 		"an account's history": func() error {
 			_, err1 := c.Staff(ctx)
 			_, err2 := c.AuditLogOf(ctx, "@alice", pageReq)

@@ -117,6 +117,11 @@ func (f fakeModeration) Act(ctx context.Context, who social.Identity, in social.
 func (f fakeModeration) ActOnReports(ctx context.Context, who social.Identity, _ social.NewBulkAction) ([]social.BulkOutcome, error) {
 	return []social.BulkOutcome{{Report: postID}, {Report: aliceID, Err: social.Errorf(social.Conflict, "it is resolved")}}, f.write(ctx, who)
 }
+func (f fakeModeration) PlanPurge(
+	ctx context.Context, who social.Identity, _ social.NewAction,
+) (social.PurgePlan, error) {
+	return social.PurgePlan{Media: []string{}, Others: []social.FileUse{}}, f.do(ctx, who, social.PageRequest{})
+}
 func (f fakeModeration) Staff(ctx context.Context, who social.Identity) ([]social.User, error) {
 	return []social.User{alice}, f.do(ctx, who, social.PageRequest{})
 }

@@ -177,6 +177,7 @@ var bodies = map[string]any{
 	"create-channel":               client.NewChannel{Title: "family"},
 	"report":                       social.NewReport{Post: postID, Reason: "spam"},
 	"set-reply-policy":             social.NewReplyPolicy{ReplyPolicy: social.ReplyFollowers},
+	"count-auto-delete":            social.AutoDelete{Days: 30},
 	"set-auto-delete":              social.AutoDelete{Days: 30},
 	"add-sign-up-rule":             social.NewSignUpRule{Value: "192.0.2.0/24"},
 	"export-suspended":             social.Credentials{Username: "alice", Password: "correct horse"},

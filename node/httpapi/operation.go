@@ -231,7 +231,8 @@ func usualErrors(op *huma.Operation, need access, hasBody bool) []int {
 // isWrite reports whether an operation must change rows to succeed. Logging in and renewing a token
 // need not: a token, like a password reset code, is verified by its signature alone.
 func isWrite(op *huma.Operation) bool {
-	return op.Method != http.MethodGet && !slices.Contains([]string{"log-in", "renew-session", "ask-for-reset", "export-suspended"}, op.OperationID)
+	reads := []string{"log-in", "renew-session", "ask-for-reset", "export-suspended", "count-auto-delete"}
+	return op.Method != http.MethodGet && !slices.Contains(reads, op.OperationID)
 }
 
 // isPosting reports whether an operation counts as a post of its account.

@@ -20,7 +20,7 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	p := gateway.Policy{
 		Exempt:   isProbe(path) || isConsole(path),
 		Stream:   isLive(path),
-		Slow:     checksPassword(r) || isUpload(r) || strings.HasSuffix(path, "/export") || isPreview(path) || asksOtherServers(path) || isContent(path) || path == bulkActionsPath || path == "/v1/moderation/actions" || path == backupListPath,
+		Slow:     isSlow(r),
 		Compress: !isLive(path) && !isContent(path),
 		LogPath:  loggedPath(r),
 	}
@@ -103,4 +103,14 @@ func asksOtherServers(path string) bool {
 // isUpload reports whether a request's body has limits of its own.
 func isUpload(r *http.Request) bool {
 	return r.URL.Path == restorePath || r.URL.Path == bulkPath || r.URL.Path == takeoverPath || r.URL.Path == blocklistPath || isRuleImport(r) || isImport(r) || isMediaUpload(r)
+}
+
+func isSlow(r *http.Request) bool {
+	switch path := r.URL.Path; path {
+	case bulkActionsPath, purgePlanPath, "/v1/moderation/actions", backupListPath, autoDeleteCountPath:
+		return true
+	default:
+		return checksPassword(r) || isUpload(r) || strings.HasSuffix(path, "/export") || isPreview(path) ||
+			asksOtherServers(path) || isContent(path)
+	}
 }

@@ -59,13 +59,13 @@ var scopeOperations = map[social.Scope]string{
 
 	"admin:read":          "get-admin-overview list-actions list-sign-up-rules list-filters list-servers list-domain-rules get-domain-impact export-blocklist list-relays list-blocklist-subscriptions list-removed-trends list-all-announcements",
 	"admin:read:accounts": "inspect-users get-account-links inspect-user inspect-posts list-staff list-user-actions list-moderation-notes",
-	"admin:read:reports":  "list-reports count-reports list-user-reports",
+	"admin:read:reports":  "list-reports count-reports list-user-reports plan-purge",
 	"admin:write":         "moderate moderate-reports add-sign-up-rule remove-sign-up-rule import-sign-up-rules add-moderation-note remove-moderation-note remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule import-blocklist add-relay remove-relay subscribe-to-blocklist set-blocklist-mode preview-blocklist apply-blocklist unsubscribe-from-blocklist list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture set-community-logo remove-community-logo set-community-icon remove-community-icon put-emoji update-emoji remove-emoji",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user confirm-deletion give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor list-passkeys get-passkey-options add-passkey remove-passkey unlink-sso
 		create-access-key list-access-keys revoke-access-key list-access enable-access
-		get-auto-delete set-auto-delete export-for-owner
+		get-auto-delete set-auto-delete count-auto-delete export-for-owner
 		export-user start-export load-export import-user start-import load-import-failures set-aliases move cancel-move
 		create-webhook list-webhooks get-webhook update-webhook delete-webhook rotate-webhook-secret test-webhook list-webhook-deliveries redeliver
 		add-job add-jobs get-job list-jobs retry-job delete-job lease-jobs complete-job fail-job snooze-job extend-job

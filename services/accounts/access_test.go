@@ -149,3 +149,28 @@ func TestEveryChangeOfCredentialsIsMailedToThePreviousAddress(t *testing.T) {
 		told("new@example.org", "was removed")
 	})
 }
+
+func TestAutomaticDeletionIsAnnouncedListedAndEndedByAReset(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx := w.T.Context()
+		setAddress(w, "ada@example.org")
+		post := w.PostText("ada", 0, "old")
+		w.SkipTime(48 * time.Hour)
+		w.Succeeds(w.As("ada", 0).SetAutoDelete(ctx, social.AutoDelete{Days: 1}))
+		mail := w.Mailed()
+		w.Equal("1 true", len(mail), strings.Contains(fmt.Sprint(mail), "Automatic deletion"))
+		_, states := accessOf(w)
+		w.Equal("[email:true auto_delete:true]", states)
+
+		resetPassword(w, 0)
+		time.Sleep(4 * time.Minute)
+		w.Succeeds(w.As("bob", 0).GetPost(ctx, post))
+		all, states := accessOf(w)
+		w.Equal("auto_delete:false 0", states[1], testenv.Must(w.As("ada", 0).AutoDelete(ctx)).Days)
+		w.Succeeds(w.As("ada", 0).EnableAccess(ctx, all[1].ID))
+		w.SkipTime(25 * time.Hour)
+		w.PostText("bob", 0, "time passes")
+		time.Sleep(3 * time.Minute)
+		w.Refused(404, "")(w.As("bob", 0).GetPost(ctx, post))
+	})
+}

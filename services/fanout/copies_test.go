@@ -197,7 +197,8 @@ func TestAnImportBringsBackTheValuesOfExactlyTheFamiliesThatDeclareIt(t *testing
 						t.Errorf("%s: set the field %q in populate, or add it to notImported", kind.Name, name)
 					}
 				}
-			case f == schema.FamilyIdempotency, f == schema.FamilyReach, f == schema.FamilyFederationJob: // side effects of other writes
+			case f == schema.FamilyIdempotency, f == schema.FamilyReach, f == schema.FamilyFederationJob,
+				f == schema.FamilyFileSum: // side effects of other writes
 			case kind.IsSource() && len(got[f]) > 0:
 				t.Errorf("%s are not declared as imported, but the import wrote %q", kind.Name, got[f])
 			}

@@ -3,6 +3,7 @@ package fanout_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -102,6 +103,17 @@ func (o *partitionedStore) Get(ctx context.Context, k store.Key) (crdt.Row, erro
 		return crdt.Row{}, store.ErrNotFound
 	}
 	return o.Store.Get(ctx, k)
+}
+
+func (o *partitionedStore) GetMany(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+	rows := make([]crdt.Row, len(keys))
+	for i, k := range keys {
+		var err error
+		if rows[i], err = o.Get(ctx, k); err != nil && !errors.Is(err, store.ErrNotFound) {
+			return nil, err
+		}
+	}
+	return rows, nil
 }
 
 // A like arrives before its post, and the owner that has the post is cut off again.

@@ -117,7 +117,7 @@ func (w *fixture) populate(l *log) population {
 	w.write(schema.Set(schema.User(ann.User), schema.Flag(schema.FieldSilenced, true), schema.Text(schema.FieldRole, string(social.RoleModerator))), schema.ReachChanged(ann.User, schema.ReachStanding))
 	for _, k := range []store.Key{
 		schema.Grant(ann.User, notice.ID), schema.ActionEvidence(ann.User, notice.ID), schema.UsedIP(ann.User, "192.0.2.1"), schema.AutoDelete(ann.User),
-		schema.HiddenReply(ann.User, bobs),
+		schema.HiddenReply(ann.User, bobs), schema.CaseEntry(ann.User, notice.ID, bobs),
 		schema.Alias(ann.User, "ann@example.org"), schema.Received(ann.User, "a like"), schema.SigningKey(ann.User),
 		schema.DomainBlock(ann.User, "far.example"), schema.CrossFollow(schema.Following(ann.User, bob.User), "far.example"),
 		schema.RemotePublic(post), schema.RemoteReader(post, bob.User), schema.PutPendingMention(post, "zed", nil).Key,

@@ -54,6 +54,8 @@ func (s *Service) authorize(ctx context.Context, who social.Identity, n social.N
 		err = social.InvalidField("action", "applies only to posts and accounts; use remove or purge")
 	case n.Media != "" && n.Action != social.ActPurge:
 		err = social.InvalidField("media", "must be empty unless the action is purge")
+	case n.Confirm != "" && n.Action != social.ActPurge:
+		err = social.InvalidField("confirm", "must be empty unless the action is purge")
 	case n.Only != "" && (n.Action != social.ActRestore || !n.Only.Restricts()):
 		err = social.InvalidField("only", "is for restore, and must be silence, suspend, disable or sensitive")
 	case n.Assignee != "" && n.Action != social.ActAssign:
@@ -78,7 +80,7 @@ func (s *Service) act(ctx context.Context, o order) (social.Action, error) {
 	}
 	m, err := check(ctx) // finds the account, whose slot has the post and the report too
 	if err == nil && n.Action == social.ActPurge {
-		o.purged, err = s.purge(ctx, m, n.Media)
+		o.purged, err = s.purge(ctx, o, m)
 	} else if err == nil && m.appealed.Action == social.ActRemove {
 		err = s.awaitRemoval(ctx, m.appealed)
 	}
@@ -158,12 +160,12 @@ func (s *Service) perform(ctx, tx context.Context, a *social.Action, n social.Ne
 		return err
 	}
 	scope := scopeOf(*a, m, n.ResolveAll)
-	kept, err := s.keepEvidence(ctx, tx, scope, m)
+	kept, err := s.keepEvidence(ctx, tx, scope, m, sizeOf(ms))
 	if err != nil {
 		return err
 	}
-	scope.keeps = kept.from
-	resolved, err := s.resolve(tx, scope, m.report, kept.bytes)
+	scope.hasCase, scope.inCase = kept.hasCase, kept.from
+	resolved, err := s.resolve(tx, scope, m.report, kept.bytes+sizeOf(ms))
 	if err != nil {
 		return err
 	}
@@ -217,7 +219,7 @@ func (s *Service) changes(ctx, tx context.Context, a *social.Action, n social.Ne
 	case sanctions != nil:
 		ms, logged, err = s.sanction(ctx, tx, *a, m, sanctions)
 	case a.Action.OnReport():
-		ms, err = s.changeReport(*a, m.report.Report)
+		ms, err = s.changeReport(*a, m.report)
 	case held && a.Action == social.ActApprove && social.IsRemote(a.User):
 		ms, err = s.releasing(ctx, m.report.Report)
 	case held && a.Action == social.ActApprove:
@@ -238,7 +240,7 @@ func (s *Service) effect(tx context.Context, a social.Action, m target) ([]store
 	case social.ActWarn:
 		return nil, nil
 	case social.ActRemove, social.ActPurge:
-		return m.content.removal(), nil
+		return s.removal(tx, a, m)
 	case social.ActDelete:
 		if m.user.Origin != nil {
 			return schema.RemoteRemoval(m.user, m.actor), nil

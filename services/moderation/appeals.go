@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
@@ -35,13 +37,16 @@ func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answe
 	if a.Action.Restricts() {
 		a.Post, a.Item = "", social.Item{} // the action was on the account
 	}
-	c, err := s.caseOf(ctx, a)
+	c, err := s.wholeCase(ctx, a)
 	if err != nil {
 		return social.Report{}, err
 	}
 	r := social.Report{
 		ID: schema.AppealID(a.ID), Kind: social.ReportAppeal, Against: a.ID, Post: a.Post, Item: a.Item,
-		Reason: string(a.Action) + ": " + a.Reason, Comment: text.Lines(answer), Text: strings.TrimSpace(paragraphs(c.Text, textOf(content(c.Removed).asPost()))),
+		Reason: string(a.Action) + ": " + a.Reason, Comment: text.Lines(answer), Text: c.Text,
+	}
+	if err := s.dropPurged(ctx, c.Copies); err != nil {
+		return social.Report{}, err
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.Copies)) {
 		r.Media = append(r.Media, social.MediaURL(id, false))
@@ -62,6 +67,71 @@ func (s *Service) caseOf(ctx context.Context, a social.Action) (none schema.Case
 		return none, unlessMissing(err)
 	}
 	return schema.DecodeDocument[schema.Case](row)
+}
+
+// Limits on the evidence that is copied into an appeal, which must fit into one write.
+const (
+	maxAppealText  = store.MaxWrite / 4
+	maxAppealFiles = 400
+)
+
+// wholeCase returns the distinct texts and files of an action and of all reports that it has resolved. If the texts
+// are too long, each is shortened.
+func (s *Service) wholeCase(ctx context.Context, a social.Action) (schema.Case, error) {
+	c, err := s.caseOf(ctx, a)
+	if err != nil {
+		return c, err
+	}
+	whole := schema.Case{Copies: map[string]string{}}
+	var texts []string
+	seen := map[string]bool{"": true}
+	add := func(part schema.Case) {
+		if !seen[part.Text] {
+			texts, seen[part.Text] = append(texts, part.Text), true
+		}
+		for _, id := range slices.Sorted(maps.Keys(part.Copies)) {
+			if whole.Copies[id] == "" && len(whole.Copies) < maxAppealFiles {
+				whole.Copies[id] = part.Copies[id]
+			}
+		}
+	}
+	add(c)
+	add(schema.Case{Text: textOf(content(c.Removed).asPost())})
+	r := schema.Below(schema.ActionEvidence(a.User, a.ID), schema.FamilyCaseEntry, "", complaintsAtOnce)
+	for more := true; more; {
+		entries, err := s.Rows.Scan(ctx, r)
+		if err != nil {
+			return whole, fmt.Errorf("read the evidence for action %s: %w", a.ID, err)
+		}
+		for _, e := range entries {
+			part, _ := schema.DecodeDocument[schema.Case](e.Row) // a malformed one must not prevent the appeal
+			add(part)
+			r.After = e.Key.Sort
+		}
+		more = len(entries) == r.Limit
+	}
+	whole.Text = strings.Join(texts, "\n\n")
+	for each := maxAppealText; len(schema.Document(whole.Text)) > maxAppealText; each /= 2 {
+		for i, t := range texts {
+			if len(t) > each {
+				texts[i] = strings.ToValidUTF8(t[:each], "") + "…"
+			}
+		}
+		whole.Text = strings.Join(texts[:min(len(texts), maxAppealText/16)], "\n\n")
+	}
+	return whole, nil
+}
+
+// dropPurged removes the copies that no longer exist.
+func (s *Service) dropPurged(ctx context.Context, copies map[string]string) error {
+	for id, copied := range copies {
+		if _, err := s.first(ctx, schema.File(copied)); unlessMissing(err) != nil {
+			return err
+		} else if err != nil {
+			delete(copies, id)
+		}
+	}
+	return nil
 }
 
 func unlessMissing(err error) error {
@@ -102,9 +172,12 @@ func (s *Service) awaitRemoval(ctx context.Context, a social.Action) error {
 func (s *Service) restoration(ctx, tx context.Context, m target) ([]store.Mutation, error) {
 	c, err := s.caseOf(tx, m.appealed)
 	removed := content(c.Removed)
-	switch err = cmp.Or(err, checkOpen(m.report.Report)); {
+	hidden, unread := s.hiddenBy(tx, m.appealed)
+	switch err = cmp.Or(err, unread, checkOpen(m.report.Report), s.checkNotRemovedAgain(tx, m.appealed)); {
 	case err != nil:
 		return nil, err
+	case hidden.Action != "":
+		return s.unhiding(ctx, m.appealed, hidden)
 	case removed == content{}:
 		return nil, social.Errorf(social.Conflict, "there is no copy to restore; answer the appeal with dismiss and a reason")
 	case removed.Post != nil && removed.Post.ReplyTo != "":
@@ -116,7 +189,7 @@ func (s *Service) restoration(ctx, tx context.Context, m target) ([]store.Mutati
 	files := map[string]social.Media{}
 	for _, file := range removed.asPost().Media {
 		if files[file.ID], err = s.Media.Reinstate(ctx, c.Copies[file.ID]); social.KindOf(err) == social.NotFound {
-			err = social.Errorf(social.Conflict, "one of its files was purged or lost; answer the appeal with dismiss and a reason")
+			err = errFileIsGone
 		}
 		if err != nil {
 			return nil, err
@@ -124,6 +197,20 @@ func (s *Service) restoration(ctx, tx context.Context, m target) ([]store.Mutati
 	}
 	return removed.restoration(m.user, m.appealed.ID, files), nil
 }
+
+// checkNotRemovedAgain fails with Conflict if undoing a removal would also undo a later one. An object's key may have
+// had another file.
+func (s *Service) checkNotRemovedAgain(ctx context.Context, a social.Action) error {
+	history, err := lookup.History(ctx, s.Rows, a.User)
+	if err == nil && a.Object == "" && history.HasRemoved(a.Post, a.Item, a.CreatedAt) {
+		err = social.Errorf(social.Conflict,
+			"it was removed or purged again later; grant that appeal first, or answer this one with dismiss and a reason")
+	}
+	return err
+}
+
+var errFileIsGone = social.Errorf(social.Conflict,
+	"one of its files was purged or lost; answer the appeal with dismiss and a reason")
 
 // explainRestoration words the error of a write with content.restoration.
 func (m target) explainRestoration(err error) error {

@@ -132,7 +132,8 @@ func (s *Service) CheckRules(ctx context.Context, numbers []string) error {
 const maxReason = 500
 
 // changeReport returns the mutations of an action that concerns only a report.
-func (s *Service) changeReport(a social.Action, r social.Report) ([]store.Mutation, error) {
+func (s *Service) changeReport(a social.Action, c complaint) ([]store.Mutation, error) {
+	r := c.Report
 	open := schema.Report(social.ReportOpen, r.ID)
 	switch {
 	case r.Kind != social.ReportComplaint:
@@ -142,7 +143,8 @@ func (s *Service) changeReport(a social.Action, r social.Report) ([]store.Mutati
 	case a.Action == social.ActReopen:
 		r.State, r.Outcome = social.ReportOpen, nil
 		return []store.Mutation{
-			{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Remove}, {Key: open, Op: store.Put, Value: schema.Document(r)},
+			{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Remove},
+			{Key: open, Op: store.Put, Value: schema.Document(r), Fields: c.filesField()},
 		}, nil
 	}
 	field := schema.Text(schema.FieldAssignee, "")

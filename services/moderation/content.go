@@ -14,9 +14,6 @@ import (
 // content is a post or a social.Item as it is now. The zero value stands for none, or for a deleted one.
 type content schema.Publishable
 
-// removedTitle replaces the title of a channel. Its messages are those of all its members, and stay.
-const removedTitle = "(removed)"
-
 // findItem loads an item. user is the owner of a profile. An object must be public unless it was reported.
 func (s *Service) findItem(ctx context.Context, item social.Item, user string, isReported bool) (content, error) {
 	switch item {
@@ -97,7 +94,7 @@ func (c content) removal() []store.Mutation {
 	case c.Message != nil:
 		return []store.Mutation{schema.Gone(schema.Published(c.Message.Author, c.Message.ID))}
 	case c.Channel != nil:
-		return []store.Mutation{setTitle(*c.Channel, removedTitle)}
+		return []store.Mutation{setTitle(*c.Channel, social.RemovedTitle)}
 	case c.Object != nil:
 		return []store.Mutation{{Key: schema.Object(c.Object.Owner, c.Object.Bucket, c.Object.Key), Op: store.Remove}, {Key: schema.File(c.Object.File), Op: store.Remove}}
 	case c.Profile != nil:

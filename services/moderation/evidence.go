@@ -52,15 +52,13 @@ type keptEvidence struct {
 	mutations []store.Mutation
 	logged    []store.FieldValue
 	bytes     int
-	from      string // the report whose copies it takes over
+	hasCase   bool
+	from      string // the report whose evidence is in the case itself
 }
 
-// maxLoggedBlocks is the number of blocks that the audit log keeps for a purge. Four videos of the default size fit.
-const maxLoggedBlocks = 1000
-
 // keepEvidence keeps the hashes of the files that an action concerns and, if it can be appealed, a schema.Case.
-// That has the report that it names, or else the first that it resolves.
-func (s *Service) keepEvidence(ctx, tx context.Context, in scope, m target) (k keptEvidence, err error) {
+// That has the report that it names, or else the first that it resolves. used is the size of the rest of the write.
+func (s *Service) keepEvidence(ctx, tx context.Context, in scope, m target, used int) (k keptEvidence, err error) {
 	a, report, p := in.action, m.report, m.content.asPost()
 	if !a.Action.Penalizes() && a.Action != social.ActDelete {
 		return k, nil
@@ -70,20 +68,23 @@ func (s *Service) keepEvidence(ctx, tx context.Context, in scope, m target) (k k
 			return k, err
 		}
 	}
+	if a.Action == social.ActPurge && m.isNamedByReport() { // the files that it has now were not shown
+		p.Media, p.Card = nil, nil
+	}
 	hashes, err := s.Media.Hashes(ctx, false, fileIDs(p, report)...)
-	if hashes.Blocks = hashes.Blocks[:min(len(hashes.Blocks), maxLoggedBlocks)]; len(hashes.Files) > 0 {
-		k.logged = []store.FieldValue{{ID: schema.FieldFileHashes, Value: schema.Document(hashes)}}
+	if hashes = schema.Union(hashes, report.files); len(hashes.Files) > 0 {
+		k.logged = []store.FieldValue{hashes.Field(schema.FieldFileHashes)}
 		k.bytes = len(k.logged[0].Value)
 	}
 	if err != nil || !m.isToldOf(a.Action) || a.Action == social.ActDelete {
 		return k, err
 	}
 	c := schema.Case{Text: cmp.Or(report.Text, textOf(p)), Copies: map[string]string{}}
+	maps.Copy(c.Copies, report.copies)
 	if a.Action != social.ActPurge {
-		maps.Copy(c.Copies, report.copies)
-		k.from, err = report.ID, s.preserve(ctx, a.ID, p, c.Copies)
+		err = s.preserve(ctx, a.ID, p, c.Copies)
 	}
-	if err != nil || c.Text == "" && len(c.Copies) == 0 {
+	if err != nil || report.ID == "" && m.content == (content{}) {
 		return k, err
 	}
 	if a.Action == social.ActRemove {
@@ -92,15 +93,22 @@ func (s *Service) keepEvidence(ctx, tx context.Context, in scope, m target) (k k
 		}
 	}
 	put := store.Mutation{Key: schema.ActionEvidence(a.User, a.ID), Op: store.Put, Value: schema.Document(c)}
-	if k.bytes+len(put.Value) > maxCaseBytes { // the action matters more than undoing it
+	if used+k.bytes+len(put.Value) > maxCaseBytes { // the action matters more than undoing it
 		c.Text, c.Removed = cmp.Or(c.Text, textOf(p)), schema.Publishable{}
 		put.Value = schema.Document(c)
 	}
-	k.mutations, k.bytes = append(k.mutations, put), k.bytes+len(put.Value)
-	for _, id := range slices.Sorted(maps.Values(c.Copies)) {
-		k.mutations = append(k.mutations, store.Mutation{Key: schema.File(id), Op: store.Update, Fields: []store.FieldValue{schema.Text(schema.FieldAction, put.Key.Sort)}})
-	}
+	k.mutations, k.bytes = append(holdCopies(a, c.Copies), put), k.bytes+len(put.Value)
+	k.hasCase, k.from = true, report.ID
 	return k, nil
+}
+
+// holdCopies returns the mutations that keep copies of files for as long as the case of an action.
+func holdCopies(a social.Action, copies map[string]string) (ms []store.Mutation) {
+	holder := []store.FieldValue{schema.Text(schema.FieldAction, schema.ActionEvidence(a.User, a.ID).Sort)}
+	for _, id := range slices.Sorted(maps.Values(copies)) {
+		ms = append(ms, store.Mutation{Key: schema.File(id), Op: store.Update, Fields: holder})
+	}
+	return ms
 }
 
 const maxCaseBytes = store.MaxWrite * 3 / 4
@@ -137,11 +145,23 @@ type complaint struct {
 	social.Report
 	copies    map[string]string
 	mailboxes []string // the hashes of its account's addresses
+	files     schema.FileHashes
+}
+
+// filesField returns the field that lets the files be purged after their copies are gone.
+func (c complaint) filesField() []store.FieldValue {
+	if len(c.files.Files) == 0 {
+		return nil
+	}
+	return []store.FieldValue{c.files.Field(schema.FieldReportedFiles)}
 }
 
 func decodeComplaint(row crdt.Row) (c complaint, err error) {
 	if c.Report, err = schema.DecodeReport(row); err == nil {
 		c.copies, err = schema.Evidence(row)
+	}
+	if err == nil {
+		c.files, err = schema.DecodeFileHashes(row, schema.FieldReportedFiles)
 	}
 	c.mailboxes = schema.Mailboxes(row)
 	return c, err
@@ -160,11 +180,18 @@ func (s *Service) complaint(ctx context.Context, who social.Identity, relatedID 
 
 // firstOpen is like complaint, for open reports of every kind. It tries the oldest first.
 func (s *Service) firstOpen(ctx context.Context, relatedID string, matches func(complaint) bool) (complaint, error) {
+	return s.firstIn(ctx, social.ReportOpen, relatedID, matches)
+}
+
+// firstIn is firstOpen for any state.
+func (s *Service) firstIn(
+	ctx context.Context, state, relatedID string, matches func(complaint) bool,
+) (complaint, error) {
 	if _, ok := social.SlotOf(relatedID); !ok {
 		return complaint{}, nil
 	}
 	for after := ""; ; {
-		entries, err := s.Rows.Scan(ctx, schema.OpenReportsInSlot(relatedID, after, complaintsAtOnce))
+		entries, err := s.Rows.Scan(ctx, schema.OldestReportsInSlot(relatedID, state, after, complaintsAtOnce))
 		if err != nil {
 			return complaint{}, fmt.Errorf("read the reports about %s: %w", relatedID, err)
 		}

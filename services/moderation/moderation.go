@@ -18,6 +18,7 @@ import (
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
+	"grapevine/services/platform/files"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
@@ -39,7 +40,8 @@ type Media interface {
 	Preserve(ctx context.Context, owner string, file social.Media, report string) (string, error)
 	Reinstate(ctx context.Context, id string) (social.Media, error)
 	Hashes(ctx context.Context, thorough bool, ids ...string) (schema.FileHashes, error)
-	Purge(ctx context.Context, h schema.FileHashes) (schema.FileHashes, error)
+	FindCopies(ctx context.Context, h schema.FileHashes) (schema.FileHashes, []files.Use, error)
+	Purge(ctx context.Context, h schema.FileHashes) error
 }
 
 // Inbox is the part of services/feeds/notify that has channels, and what staff want to hear of.

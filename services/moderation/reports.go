@@ -20,7 +20,7 @@ import (
 const maxComment = 2000
 
 // Report reports an account, or something that the user may see, to the moderators. If the user
-// already has an open report on the same target, it returns that one.
+// already has an open report on the same target, and that has not changed since, it returns that one.
 func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewReport) (social.Report, error) {
 	r := social.Report{Kind: social.ReportComplaint, Reporter: who.User, Reason: n.Reason, Comment: text.Lines(n.Comment)}
 	switch {
@@ -77,7 +77,7 @@ func (s *Service) reported(ctx context.Context, who social.Identity, n *social.N
 }
 
 // complain files a complaint about an account's post or item or, if p is the zero post, its profile. It returns an open one
-// by the same reporter instead, unless the new one is to be forwarded, or distinct is set and it says something else.
+// by the same reporter instead, unless the new one adds to that.
 func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r social.Report, distinct bool) (social.Report, error) {
 	if r.User, r.Post = u.ID, p.ID; p.Author == "" {
 		r.Profile, p = true, content{Profile: &u}.asPost()
@@ -94,18 +94,31 @@ func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r 
 		switch {
 		case err != nil:
 			return r, err
-		case len(earlier) > 0 && (earlier[0].Forwarded || !r.Forwarded) && (!distinct || earlier[0].Reason == r.Reason && earlier[0].Comment == r.Comment):
+		case len(earlier) > 0 && !addsTo(earlier[0], r, distinct):
 			return s.describe(ctx, earlier[0]), nil
 		}
 		if err := s.preserve(ctx, r.ID, p, copies); err != nil {
 			return r, err
 		}
+		files, err := s.Media.Hashes(ctx, false, fileIDs(social.Post{}, complaint{Report: r, copies: copies})...)
+		if err != nil {
+			return r, err
+		}
 		evidence := append(s.evidenceFields(&r, copies), schema.MailboxesField(hashesOf(mailbox)))
+		evidence = append(evidence, complaint{files: files}.filesField()...)
 		if r.Forwarded {
 			return s.file(tx, u, r, evidence, forwarding(r, p))
 		}
 		return s.file(tx, u, r, evidence)
 	})
+}
+
+// addsTo reports whether a report is more than a repetition: its subject was edited, it is to be forwarded, or distinct
+// is set and it says something else.
+func addsTo(earlier, r social.Report, distinct bool) bool {
+	isEdited := earlier.Text != r.Text || !slices.Equal(earlier.Media, r.Media)
+	saysMore := earlier.Reason != r.Reason || earlier.Comment != r.Comment
+	return isEdited || r.Forwarded && !earlier.Forwarded || distinct && saysMore
 }
 
 // maxEvidenceHTML is the size in bytes up to which a report keeps a post's HTML. It must fit in one write with the

@@ -16,7 +16,7 @@ const (
 	maxResolved       = 200
 	maxResolvedBytes  = store.MaxWrite / 2
 	maxResolvedWrites = 100
-	keyBytes          = 64 // about, for each removal
+	keyBytes          = 64 // about, for each mutation
 )
 
 // scope says which open reports an action resolves.
@@ -24,7 +24,9 @@ type scope struct {
 	action social.Action
 	// covers selects among the account's reports. It is nil if the action resolves at most the one that it names.
 	covers func(social.Report) bool
-	keeps  string // the report whose copies of files the action has taken over
+	// hasCase means that the action keeps the evidence of the reports. inCase is the one that its schema.Case has itself.
+	hasCase bool
+	inCase  string
 }
 
 // scopeOf follows Mastodon: a restriction of an account answers all complaints about it, and a warning only the one
@@ -41,7 +43,9 @@ func scopeOf(a social.Action, m target, allComplaints bool) scope {
 		related = func(r social.Report) bool { return r.Kind == social.ReportComplaint }
 	case removes(a.Action) && m.namesContent():
 		related = func(r social.Report) bool {
-			return r.Kind == social.ReportComplaint && m.isAbout(r.Post, r.Item) && (!r.Profile || r.ID == a.Report)
+			isSame := r.Kind == social.ReportComplaint && m.isAbout(r.Post, r.Item) && (!r.Profile || r.ID == a.Report)
+			isAboutFiles := a.Action == social.ActPurge || r.Object != ""
+			return isSame && (!isAboutFiles || m.hasShown(r))
 		}
 	case a.Action == social.ActApprove && a.ReportKind == social.ReportSignUp:
 		related = func(r social.Report) bool { return r.Kind == social.ReportSignUp }
@@ -61,28 +65,51 @@ type resolutions struct {
 	isPartial    bool     // further reports are left
 }
 
-// add resolves a report and deletes its evidence, unless the write is full.
+// add resolves a report, and keeps or deletes its evidence, unless the write is full.
 func (w *resolutions) add(c complaint, in scope) {
 	r := c.Report
 	r.State, r.Outcome, r.Text, r.HTML, r.Media, r.ExpiresAt = social.ReportResolved, &in.action, "", "", nil, time.Time{}
-	resolved := schema.Document(r)
-	if w.count == maxResolved || w.count > 0 && w.bytes+len(resolved) > maxResolvedBytes {
+	ms := append(in.evidenceOf(c),
+		store.Mutation{Key: schema.Report(social.ReportOpen, r.ID), Op: store.Remove},
+		store.Mutation{
+			Key: schema.Report(social.ReportResolved, r.ID), Op: store.Put, Value: schema.Document(r), Fields: c.filesField(),
+		})
+	if w.count == maxResolved || w.count > 0 && w.bytes+sizeOf(ms) > maxResolvedBytes {
 		w.isPartial = true
 		return
 	}
-	w.count, w.bytes = w.count+1, w.bytes+len(resolved)+keyBytes*len(c.copies)
-	w.mutations = append(w.mutations,
-		store.Mutation{Key: schema.Report(social.ReportOpen, r.ID), Op: store.Remove},
-		store.Mutation{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Put, Value: resolved})
-	if w.mailboxes = append(w.mailboxes, c.mailboxes...); r.ID != in.keeps {
-		w.mutations = append(w.mutations, schema.RemoveCopies(c.copies)...)
-	}
+	w.count, w.bytes = w.count+1, w.bytes+sizeOf(ms)
+	w.mutations, w.mailboxes = append(w.mutations, ms...), append(w.mailboxes, c.mailboxes...)
 	if r.Kind == social.ReportAppeal {
 		w.mutations = append(w.mutations, store.Mutation{Key: schema.ActionEvidence(r.User, r.Against), Op: store.Remove})
 	}
 	if r.Job != "" {
 		w.jobs = append(w.jobs, r.Job)
 	}
+}
+
+// evidenceOf returns the mutations that move the evidence of a report to the action's case, or else delete it.
+func (in scope) evidenceOf(c complaint) []store.Mutation {
+	a, entry := in.action, schema.Case{Text: c.Text, Copies: c.copies}
+	switch {
+	case c.ID == in.inCase:
+		return nil
+	case !in.hasCase:
+		return schema.RemoveCopies(c.copies)
+	}
+	put := store.Mutation{Key: schema.CaseEntry(a.User, a.ID, c.ID), Op: store.Put, Value: schema.Document(entry)}
+	return append(holdCopies(a, c.copies), put)
+}
+
+// sizeOf estimates the bytes of some mutations in a write.
+func sizeOf(ms []store.Mutation) (bytes int) {
+	for _, m := range ms {
+		bytes += keyBytes + len(m.Value)
+		for _, f := range m.Fields {
+			bytes += len(f.Value)
+		}
+	}
+	return bytes
 }
 
 // resolve returns what resolves the named report, which may be zero, and as many others as fit in a write beside the bytes used. Since it reads

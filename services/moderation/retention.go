@@ -2,9 +2,12 @@ package moderation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/sweep"
 	"grapevine/services/social"
@@ -21,6 +24,9 @@ func (s *Service) Retention(now func() time.Time) sweep.Task {
 		Fix: func(ctx context.Context, page []store.Entry) (fixed int, _ error) {
 			for _, e := range page {
 				ms, err := expire[e.Key.Family](ctx, e, now())
+				if errors.Is(err, errOwnerMissing) {
+					continue // until the next sweep
+				}
 				if err == nil && len(ms) > 0 {
 					_, err = s.Rows.Write(ctx, store.Write{Mutations: ms})
 					fixed++
@@ -46,6 +52,9 @@ func (s *Service) expireReport(ctx context.Context, e store.Entry, now time.Time
 	case r.ExpiresAt.IsZero(): // it is held, was reopened, or is from an earlier release
 		return []store.Mutation{{Key: e.Key, Op: store.Update, Fields: s.evidenceFields(&r, nil)}}, nil
 	case now.After(r.ExpiresAt):
+		if isOpen, err := s.isOpenOnAll(ctx, r.ID); err != nil || !isOpen {
+			return nil, err
+		}
 		reason := fmt.Sprintf("No moderator has decided within %d days.", social.EvidenceDays)
 		_, err := s.act(ctx, byOperator(social.NewAction{Action: social.ActDismiss, Report: r.ID, Reason: reason, Key: "expire " + r.ID}))
 		return nil, err
@@ -58,10 +67,23 @@ func (s *Service) expireCase(ctx context.Context, e store.Entry, now time.Time) 
 	if now.Before(social.TimeOf(action).AddDate(0, 0, social.AppealDays)) {
 		return nil, nil
 	}
-	if _, err := s.first(ctx, schema.Report(social.ReportOpen, schema.AppealID(action))); social.KindOf(err) != social.NotFound {
+	if isAppealed, err := s.isOpenOnAll(ctx, schema.AppealID(action)); err != nil || isAppealed {
 		return nil, err
 	}
 	return []store.Mutation{{Key: e.Key, Op: store.Remove}}, nil // file cleanup then removes its copies
+}
+
+var errOwnerMissing = errors.New("an owner of the report is unreachable")
+
+// isOpenOnAll asks every owner of a report, since any may have an appeal or a decision that needs the evidence.
+func (s *Service) isOpenOnAll(ctx context.Context, report string) (bool, error) {
+	rows, err := consistency.FromAll(ctx, func(ctx context.Context) ([]crdt.Row, error) {
+		return s.Rows.GetMany(ctx, []store.Key{schema.Report(social.ReportOpen, report)})
+	})
+	if errors.Is(err, store.ErrUnavailable) {
+		err = errOwnerMissing
+	}
+	return err == nil && rows[0].Exists(), err
 }
 
 func (s *Service) expireIP(ctx context.Context, e store.Entry, now time.Time) ([]store.Mutation, error) {

@@ -125,10 +125,12 @@ func (f *ruleFile) findColumn() error {
 	}
 	isFilled := func(row []string) bool { return row != nil }
 	isOneLine := !slices.ContainsFunc(f.Rows[:first], isFilled) && !slices.ContainsFunc(f.Rows[first+1:], isFilled)
+	mayBeRange := f.list == social.BlockedNetworks && len(columns) == 2 &&
+		f.isEntry(sheet.Cell(f.Rows[first], columns[0])+"-"+sheet.Cell(f.Rows[first], columns[1]))
 	switch {
 	case len(columns) == 1:
 		f.column = columns[0]
-	case isOneLine:
+	case isOneLine && !mayBeRange:
 		cells, line := f.Rows[first], f.Lines[first]
 		f.Rows, f.Lines = slices.Collect(slices.Chunk(cells, 1)), slices.Repeat([]int{line}, len(cells))
 		return nil
@@ -167,7 +169,8 @@ func (f *ruleFile) valuesOf(entry string) ([]string, error) {
 		values = append(values, network.String())
 	}
 	if values == nil {
-		return nil, social.InvalidField("value", "must be a range such as 192.0.2.0-192.0.2.255, with the lower address first")
+		return nil, social.InvalidField("value",
+			"must be a range such as 192.0.2.0-192.0.2.255, with the lower address first")
 	}
 	return values, nil
 }
@@ -180,8 +183,8 @@ func (f *ruleFile) values(check func(value string) error, done *social.ImportedS
 			continue
 		}
 		entry := sheet.Cell(row, f.column)
-		if end := sheet.Cell(row, f.rangeEnd); end != "" {
-			entry += "-" + end
+		if f.rangeEnd >= 0 {
+			entry += "-" + sheet.Cell(row, f.rangeEnd)
 		}
 		values, err := f.valuesOf(entry)
 		for i := 0; i < len(values) && err == nil; i++ {

@@ -57,8 +57,11 @@ func TestAListIsReadAsItWasMeantOrTheDoubtIsNamed(t *testing.T) {
 			social.BlockedNetworks: {
 				"start,end|192.0.2.0,192.0.2.255":           "192.0.2.0/24",
 				"192.0.2.1 - 192.0.2.3|192.0.2.9-192.0.2.8": "192.0.2.1/32 192.0.2.2/31 (line 2)",
-				"ip,start,end|192.0.2.7,May,June":           "192.0.2.7/32 (not start) (not end)",
-				"127.0.0.0/8|10.0.0.0/8|::1|10.1.0.0/16":    "10.1.0.0/16 (line 1) (line 2) (line 3)",
+				"start,end|192.0.2.0,|192.0.2.2,192.0.2.3":  "192.0.2.2/31 (line 2)",
+				"192.0.2.0,192.0.2.255": "body: has networks in both column 1 and column 2; " +
+					"put one on each line, or say which to import with a header: ip, or start and end",
+				"ip,start,end|192.0.2.7,May,June":        "192.0.2.7/32 (not start) (not end)",
+				"127.0.0.0/8|10.0.0.0/8|::1|10.1.0.0/16": "10.1.0.0/16 (line 1) (line 2) (line 3)",
 			},
 		} {
 			for file, want := range files {

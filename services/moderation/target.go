@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"grapevine/services/platform/lookup"
@@ -24,6 +25,8 @@ type target struct {
 	post    string
 	item    social.Item
 	content content // of either, unless it is deleted
+	// onlyFile limits a purge to one of its files.
+	onlyFile string
 
 	report   complaint
 	appealed social.Action // if its appeal is being granted
@@ -73,7 +76,7 @@ func (m target) isToldOf(act social.Act) bool {
 
 // find loads the target of an action.
 func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAction) (m target, err error) {
-	if n.Report != "" {
+	if m.onlyFile = n.Media; n.Report != "" {
 		if m.report, err = s.reportWithCopies(ctx, who, n.Report); err != nil {
 			return m, err
 		}
@@ -130,6 +133,9 @@ func (s *Service) findContent(ctx context.Context, who social.Identity, m *targe
 	switch m.post, m.item = n.Post, n.Item; {
 	case n.Post == "":
 		c, err = s.findItem(ctx, n.Item, cmp.Or(n.User, m.report.User), n.Item == m.report.Item)
+		if err == nil && c.Object != nil && n.Item == m.report.Item {
+			c, err = s.ifStillReported(ctx, c, m.report)
+		}
 	case n.Item != social.Item{}:
 		return "", errSeveralSubjects
 	default:
@@ -150,16 +156,38 @@ func (s *Service) findContent(ctx context.Context, who social.Identity, m *targe
 	}
 	related := cmp.Or(n.Post, n.Message)
 	open, unread := s.complaint(ctx, who, related, func(c complaint) bool { return m.isAbout(c.Post, c.Item) })
-	if author, m.formerName = open.User, open.Username; author == "" && unread == nil && n.Action == social.ActPurge && related != "" {
-		var earlier schema.History
-		if earlier, unread = lookup.Actions(ctx, s.Rows, related, func(a social.Action) bool { return m.isAbout(a.Post, a.Item) }); len(earlier) > 0 {
-			author, m.formerName = earlier[0].User, earlier[0].Username
-		}
+	if author, m.formerName = open.User, open.Username; author == "" && unread == nil && n.Action == social.ActPurge {
+		author, m.formerName, unread = s.formerAuthor(ctx, *m, related)
 	}
 	if author == "" {
 		return "", cmp.Or(unread, err)
 	}
 	return author, nil
+}
+
+// formerAuthor returns the author of something deleted, if a resolved report or an action names it.
+func (s *Service) formerAuthor(ctx context.Context, m target, related string) (id, name string, _ error) {
+	c, err := s.firstIn(ctx, social.ReportResolved, related, func(c complaint) bool { return m.isAbout(c.Post, c.Item) })
+	if err != nil || c.ID != "" || related == "" {
+		return c.User, c.Username, err
+	}
+	earlier, err := lookup.Actions(ctx, s.Rows, related, func(a social.Action) bool { return m.isAbout(a.Post, a.Item) })
+	if len(earlier) == 0 {
+		return "", "", err
+	}
+	return earlier[0].User, earlier[0].Username, err
+}
+
+// ifStillReported returns an object unless its key has got another content since a report.
+func (s *Service) ifStillReported(ctx context.Context, c content, report complaint) (content, error) {
+	if slices.Contains(fileIDs(social.Post{}, report), c.Object.File) {
+		return c, nil
+	}
+	now, err := s.Media.Hashes(ctx, false, c.Object.File)
+	if err != nil || c.Object.Owner == report.User && report.files.Covers(now) {
+		return c, err
+	}
+	return content{}, social.Errorf(social.NotFound, "the reported file has been replaced")
 }
 
 // messageInstead returns the message with an ID that was given as that of a post, which was not found. The two look alike.
@@ -176,4 +204,24 @@ func (m target) namesContent() bool { return m.post != "" || m.item != social.It
 
 func (m target) isAbout(post string, item social.Item) bool {
 	return m.namesContent() && post == m.post && item == m.item
+}
+
+// isNamedByReport reports whether the target is what its report is about, so that the moderator has seen that report's
+// copy of it.
+func (m target) isNamedByReport() bool {
+	return m.report.ID != "" && (!m.namesContent() || m.isAbout(m.report.Post, m.report.Item))
+}
+
+// hasShown reports whether an action on the target concerns all files of another report about it.
+func (m target) hasShown(r social.Report) bool {
+	shown := fileIDs(m.content.asPost(), complaint{})
+	switch { // as in shownFiles
+	case m.onlyFile != "":
+		shown = []string{m.onlyFile}
+	case m.isNamedByReport():
+		shown = fileIDs(social.Post{}, m.report)
+	case m.post != "" || len(shown) == 0:
+		return true
+	}
+	return !slices.ContainsFunc(r.Media, func(url string) bool { return !slices.Contains(shown, social.MediaOf(url)) })
 }

@@ -14,15 +14,16 @@ const (
 	AccessScheduledPost AccessKind = "scheduled_post"
 	AccessPasskey       AccessKind = "passkey"
 	AccessSingleSignOn  AccessKind = "single_sign_on"
+	AccessAutoDelete    AccessKind = "auto_delete"
 )
 
 // Access is something that can read or act for an account without a login. A password reset disables it.
 type Access struct {
 	ID        string     `json:"id" doc:"Identifies it in this list."`
-	Kind      AccessKind `json:"kind" enum:"email,webhook,access_key,worker_token,scheduled_post,passkey,single_sign_on" doc:"email is the address that can get reset codes. A disabled passkey is still a second factor."`
+	Kind      AccessKind `json:"kind" enum:"email,webhook,access_key,worker_token,scheduled_post,passkey,single_sign_on,auto_delete" doc:"email is the address that can get reset codes. A disabled passkey is still a second factor."`
 	Target    string     `json:"target,omitempty" doc:"The ID by which the routes of its kind know it."`
 	Queue     string     `json:"queue,omitempty" doc:"Of a worker token."`
-	Name      string     `json:"name" doc:"The address, the URL, the description, or the beginning of the post."`
+	Name      string     `json:"name" doc:"The address, the URL, the description, the start of the post, or an age in days."`
 	CreatedAt time.Time  `json:"created_at"`
 	Enabled   bool       `json:"enabled"`
 }

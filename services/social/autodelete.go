@@ -13,3 +13,9 @@ type AutoDelete struct {
 	KeepLikes        int  `json:"keep_likes,omitempty" minimum:"0" maximum:"1000000" doc:"Keep posts with at least this many likes. 0 keeps none for that."`
 	KeepReposts      int  `json:"keep_reposts,omitempty" minimum:"0" maximum:"1000000" doc:"The same for reposts."`
 }
+
+// AutoDeleteCount is a part of the number of posts that an AutoDelete would delete now.
+type AutoDeleteCount struct {
+	Posts int    `json:"posts" doc:"Including reposts."`
+	Next  string `json:"next,omitempty" doc:"If there are further old posts, the value of after with which to count those."`
+}

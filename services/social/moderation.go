@@ -197,6 +197,8 @@ type NewAction struct {
 	Only   Act       `json:"only,omitempty" enum:"silence,suspend,disable,sensitive" doc:"With restore: lift only actions of this kind."`
 	Media  string    `json:"media,omitempty" maxLength:"64" doc:"With purge: the ID of the only file to destroy. The others are merely removed."`
 
+	Confirm string `json:"confirm,omitempty" maxLength:"64" doc:"With purge: from its plan. Required for files of others."`
+
 	// If Standing is set, restore lifts only that one, and if it is Suspended or Pending,
 	// the action fails with Forbidden unless the account has it.
 	Standing       Standing `json:"-"`

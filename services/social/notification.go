@@ -102,6 +102,10 @@ type Channel struct {
 // open.
 const privateChannels = "private."
 
+// RemovedTitle replaces the title of a channel that a moderator has removed. Its messages are those of all its
+// members, and stay.
+const RemovedTitle = "(removed)"
+
 // PrivateChannel returns the name of a private channel.
 func PrivateChannel(owner, id string) string { return privateChannels + strings.ToLower(owner+"."+id) }
 

@@ -87,7 +87,7 @@ type Imported struct {
 // Skip counts the lines of an archive that were skipped for one reason.
 type Skip struct {
 	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote, recipients, media, visibility or poll-votes for posts that were imported without that part."`
-	Reason string `json:"reason" enum:"exists,deleted,future,invalid,malformed,no-such-list,no-such-post,no-such-user,not-importable,repeated,unknown,yourself"`
+	Reason string `json:"reason" enum:"exists,deleted,future,invalid,malformed,no-such-list,no-such-post,no-such-user,not-importable,removed,repeated,unknown,yourself"`
 	Count  int    `json:"count"`
 	Line   int    `json:"line" doc:"The first of these lines, counted from 1."`
 	Detail string `json:"detail,omitempty" doc:"The error for the first of them, or the accounts that were not found."`
@@ -104,6 +104,7 @@ const (
 	SkipNoSuchPost    = "no-such-post"   // does not exist, or the account may not see it
 	SkipNoSuchUser    = "no-such-user"   // neither the id nor the name is known here
 	SkipNotImportable = "not-importable" // controlled by others, such as followers
+	SkipRemoved       = "removed"        // by a moderator
 	SkipRepeated      = "repeated"       // the archive has it twice
 	SkipUnknown       = "unknown"        // of a type that this release does not know
 	SkipYourself      = "yourself"       // nobody follows themselves

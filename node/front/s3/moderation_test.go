@@ -59,6 +59,19 @@ func TestAPublicObjectCanBeReportedRemovedRestoredAndPurged(t *testing.T) {
 	testenv.Must(operator.Moderate(ctx, social.NewAction{Action: social.ActRestore, Report: appeal.ID}))
 	holds("public", "weeds")
 
+	illegal := strings.Repeat("weeds", 120<<10)
+	longer := social.Item{Object: "garden/public-2"}
+	signed("PUT", "/public-2", illegal)
+	signed("PUT", "/similar", illegal+"and roses")
+	report = testenv.Must(as("bob").Report(ctx, social.NewReport{Item: longer, Reason: "legal"}))
+	signed("PUT", "/public-2", "a diary")
+	testenv.Must(operator.Moderate(ctx, social.NewAction{Action: social.ActPurge, Report: report.ID, Reason: "illegal"}))
+	if reply := signed("PUT", "/2", illegal); !strings.Contains(reply, "AccessDenied") {
+		t.Errorf("right after the purge, its bytes get %q", reply)
+	}
+	holds("public-2", "a diary")
+	holds("similar", "weedsand roses")
+
 	testenv.Must(operator.Moderate(ctx, social.NewAction{Action: social.ActPurge, Item: item, Reason: "illegal"}))
 	holds("private", "NoSuchKey")
 	testenv.Await(t, "the bytes are refused", func() bool { return strings.Contains(signed("PUT", "/again", "weeds"), "AccessDenied") })

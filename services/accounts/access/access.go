@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
@@ -21,24 +22,10 @@ import (
 	"grapevine/store"
 )
 
-// Authorize returns the field with which a row of who's account works until the next reset. It fails with
-// Unauthenticated if a reset has overtaken the request.
-func Authorize(ctx context.Context, rows store.Rows, who social.Identity) (store.FieldValue, error) {
-	found, err := txn.Get(ctx, rows, schema.Credential(who.User))
-	if err != nil {
-		return store.FieldValue{}, fmt.Errorf("read the credential of %s: %w", who.User, err)
-	}
-	reset := schema.TextOf(found[0], schema.FieldReset)
-	if reset != "" && who.Generation != schema.Generation(found[0]) {
-		return store.FieldValue{}, social.Errorf(social.Unauthenticated, "the account was logged out meanwhile; log in again")
-	}
-	return schema.Text(schema.FieldAuthorized, reset), nil
-}
-
 // Renew enables a row of who's account again, and writes further fields to it. It fails with store.ErrNotFound if the row is gone.
 func Renew(ctx context.Context, rows store.Rows, who social.Identity, row store.Key, further ...store.FieldValue) error {
 	return txn.Run(ctx, who.User, func(tx context.Context) error {
-		authorized, err := Authorize(tx, rows, who)
+		authorized, err := lookup.Authorize(tx, rows, who)
 		if err != nil {
 			return err
 		}
@@ -126,8 +113,10 @@ func (s Service) load(ctx context.Context, user string, k kind, entries []store.
 		if err != nil {
 			return nil, err
 		}
-		isOff := slices.ContainsFunc(k.enable, func(f store.FieldValue) bool { return schema.IsSet(rows[i], f.ID) })
-		a.ID, a.Kind, a.Enabled = k.id(key), k.name, !isOff && schema.IsAuthorized(rows[i], rows[len(keys)])
+		if k.name == social.AccessAutoDelete && a.Name == "0" { // it is turned off, and keeps only the exceptions
+			continue
+		}
+		a.ID, a.Kind, a.Enabled = k.id(key), k.name, k.isEnabled(rows[i], rows[len(keys)])
 		items = append(items, a)
 	}
 	return items, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"grapevine/crdt"
@@ -12,7 +13,7 @@ import (
 	"grapevine/store"
 )
 
-// kind declares the rows of a social.AccessKind. The service that uses them calls Authorize when it
+// kind declares the rows of a social.AccessKind. The service that uses them calls lookup.Authorize when it
 // creates one, and schema.IsAuthorized before it honours one.
 type kind struct {
 	name     social.AccessKind
@@ -29,6 +30,7 @@ var kinds = []kind{
 	{name: social.AccessScheduledPost, family: schema.FamilyJob, describe: scheduledPost},
 	{name: social.AccessPasskey, family: schema.FamilyPasskey, describe: passkey},
 	{name: social.AccessSingleSignOn, family: schema.FamilyIdentity, describe: identity},
+	{name: social.AccessAutoDelete, family: schema.FamilyAutoDelete, describe: autoDelete},
 }
 
 // list selects an account's rows of the kind or, for jobs, their places in the queue.
@@ -36,7 +38,18 @@ func (k kind) list(user string) store.Range {
 	if k.family == schema.FamilyJob {
 		return schema.JobPlaces(user, social.PostsQueue, social.JobWaiting, "", false, 0)
 	}
+	if k.family == schema.FamilyAutoDelete {
+		return store.Range{Slot: schema.User(user).Slot, Family: k.family, Prefix: schema.AutoDelete(user).Sort}
+	}
 	return store.Range{Slot: schema.User(user).Slot, Family: k.family, Prefix: user}
+}
+
+func (k kind) isEnabled(row, credential crdt.Row) bool {
+	if k.family == schema.FamilyAutoDelete {
+		return schema.IsAutoDeleteEnabled(row, credential)
+	}
+	isOff := slices.ContainsFunc(k.enable, func(f store.FieldValue) bool { return schema.IsSet(row, f.ID) })
+	return !isOff && schema.IsAuthorized(row, credential)
 }
 
 // idSeparator replaces the slashes of a key in an ID, which is a part of a path. No queue has it in its name.
@@ -94,4 +107,10 @@ func passkey(k store.Key, row crdt.Row) (social.Access, error) {
 func identity(_ store.Key, row crdt.Row) (social.Access, error) {
 	link, _ := row.Last()
 	return social.Access{Name: string(link.Value), CreatedAt: link.Time.Time()}, nil
+}
+
+func autoDelete(_ store.Key, row crdt.Row) (social.Access, error) {
+	rule, err := schema.DecodeDocument[social.AutoDelete](row)
+	saved, _ := row.Last()
+	return social.Access{Name: strconv.Itoa(rule.Days), CreatedAt: saved.Time.Time()}, err
 }

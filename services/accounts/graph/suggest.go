@@ -201,7 +201,7 @@ const maxOpenReports = 50
 func (s *Service) underReview(ctx context.Context, user string, ids []string) (reported []string, _ error) {
 	ranges := make([]store.Range, len(ids))
 	for i, id := range ids {
-		ranges[i] = schema.OpenReportsInSlot(id, "", maxOpenReports)
+		ranges[i] = schema.OldestReportsInSlot(id, social.ReportOpen, "", maxOpenReports)
 	}
 	found, err := s.rows.ScanMany(ctx, ranges...)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -22,6 +23,7 @@ const (
 	alertPasskey        = "passkey"
 	alertPasskeyRemoved = "passkey_removed"
 	alertLinked         = "single_sign_on"
+	alertAutoDelete     = "auto_delete"
 )
 
 // alertTimeout is the timeout for queueing an alert.
@@ -40,4 +42,16 @@ func (s *Service) alert(ctx context.Context, before account, about string, chang
 		Path: "/settings/sessions", Once: rand.Text(),
 	})
 	return changeErr
+}
+
+// AlertAutoDelete is like alert, for a rule that deletes an account's old posts.
+func (s *Service) AlertAutoDelete(ctx context.Context, user string, changeErr error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), alertTimeout)
+	defer cancel()
+	rows, err := s.rows.GetMany(ctx, []store.Key{schema.User(user), schema.Credential(user)})
+	if err != nil {
+		return changeErr
+	}
+	a, _ := accountOf(user, rows) // one that is gone has no address
+	return s.alert(ctx, a, alertAutoDelete, changeErr)
 }

@@ -17,6 +17,7 @@ const emojiSide = 256
 // UploadEmoji stores an image that belongs to no account. It keeps its animation, and its preview
 // has none. Like any upload, it is deleted after a day unless something uses it.
 func (s *Service) UploadEmoji(ctx context.Context, r io.Reader) (social.Media, error) {
+	r, add := s.screened(r, s.add)
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := detectPicture(body)
 	if err != nil {
@@ -38,5 +39,5 @@ func (s *Service) UploadEmoji(ctx context.Context, r io.Reader) (social.Media, e
 		return social.Media{}, err
 	}
 	p.Preview, p.PreviewType = still.Data, still.Type
-	return storePicture(ctx, schema.Medium{Owner: social.Operators}, p, nil, s.add)
+	return storePicture(ctx, schema.Medium{Owner: social.Operators}, p, nil, add)
 }

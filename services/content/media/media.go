@@ -47,6 +47,8 @@ type Config struct {
 	Screen func(ctx context.Context, field string, texts ...string) error
 	// HasFederated reports whether other servers may have the community's posts. Nil means that they do not.
 	HasFederated func(context.Context) bool
+	// Version may be nil.
+	Version schema.ClusterVersion
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Log may be nil.
@@ -142,7 +144,7 @@ func (s *Service) find(ctx context.Context, id string) (schema.Medium, error) {
 		return schema.Medium{}, fmt.Errorf("read media %s: %w", id, err)
 	}
 	m, ok, err := schema.DecodeMedium(id, row)
-	if err == nil && (!ok || s.isPurgedCopy(id, m)) {
+	if err == nil && (!ok || s.isPurgedFile(id, m)) {
 		err = none(id) // not ok means another kind of file
 	}
 	return m, err
@@ -222,8 +224,12 @@ func (s *Service) openShown(ctx context.Context, id string, v version) (Content,
 	}
 	var c Content
 	hidden, public, post := s.audience(ctx, m)
+	if isOwnPicture := m.UsedBy == m.Owner; !hidden && post.ID == "" && !isOwnPicture {
+		hidden, err = s.isOfHiddenPost(ctx, m.UsedBy)
+	}
 	switch {
-	case hidden:
+	case err != nil:
+	case hidden, m.IsEvidence:
 		err = none(id)
 	case isConverted(m) && v != preview && v != video:
 		c, err = s.Inspect(ctx, m.Conversion, false)
@@ -251,6 +257,19 @@ func (s *Service) audience(ctx context.Context, m schema.Medium) (hidden, public
 	}
 	p, err = schema.DecodePost(m.UsedBy, rows[1])
 	return standing.Hidden(), err == nil && p.Visibility == social.Public && standing == "", p
+}
+
+// isOfHiddenPost reports whether what uses a file is a post that a moderator has removed, or a video of one.
+func (s *Service) isOfHiddenPost(ctx context.Context, usedBy string) (bool, error) {
+	if _, isID := social.SlotOf(usedBy); !isID {
+		return false, nil
+	}
+	rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.HiddenPost(usedBy), schema.File(usedBy)})
+	if err == nil && rows[1].Exists() {
+		post := cmp.Or(schema.TextOf(rows[1], schema.FieldUsedBy), usedBy)
+		rows, err = s.cfg.Rows.GetMany(ctx, []store.Key{schema.HiddenPost(post)})
+	}
+	return err == nil && rows[0].Exists(), err
 }
 
 // Inspect is Open for moderators: it also opens the files of hidden accounts.

@@ -3,10 +3,8 @@ package media
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"maps"
 	"slices"
@@ -23,11 +21,9 @@ import (
 const (
 	// purgePoll is how often a node looks for new purges.
 	purgePoll = 10 * time.Second
-	// purgeTimeout is how long an upload waits for that, and hashTimeout how long a purge waits for a file.
-	purgeTimeout, hashTimeout = time.Second, 2 * time.Second
-	// maxUses is the number of references to one block that a purge looks at.
-	maxUses   = 1000
-	purgeRows = 500
+	// purgeTimeout is how long an upload waits for that.
+	purgeTimeout = time.Second
+	purgeRows    = 500
 )
 
 var errPurged = social.InvalidField("file", "is not allowed in this community")
@@ -35,12 +31,16 @@ var errPurged = social.InvalidField("file", "is not allowed in this community")
 // purges is a node's copy of the rows of schema.Purged.
 type purges struct {
 	version string
-	names   map[string]bool
+	// names is true for those of earlier releases, which did not look for every copy, and hid it by its hashes.
+	names map[string]bool
 }
 
 func (s *Service) isPurged(names ...string) bool {
 	known := s.purges.Load()
-	return known != nil && slices.ContainsFunc(names, func(name string) bool { return known.names[name] })
+	return known != nil && slices.ContainsFunc(names, func(name string) bool {
+		_, isPurged := known.names[name]
+		return isPurged
+	})
 }
 
 // isPurgedCopy reports whether a file must not be in the cache.
@@ -48,136 +48,44 @@ func (s *Service) isPurgedCopy(name string, m schema.Medium) bool {
 	return s.isPurged(append(strings.Fields(m.Hashes), strings.TrimSuffix(name, renditionSuffix))...)
 }
 
-// firstBlock hashes what would be the first block of a file.
-type firstBlock struct {
-	hash.Hash
-	size int
+// isPurgedFile reports whether a file must not be served although it has a row.
+func (s *Service) isPurgedFile(id string, m schema.Medium) bool {
+	known := s.purges.Load()
+	hides := func(hash string) bool { return known.names[hash] }
+	return known != nil && (s.isPurged(id) || slices.ContainsFunc(strings.Fields(m.Hashes), hides))
 }
 
-// Write implements io.Writer.
-func (h *firstBlock) Write(b []byte) (int, error) {
-	n, err := h.Hash.Write(b[:min(len(b), store.MaxBlock-h.size)])
-	h.size += n
-	return len(b), err
+// Purged returns the function that reports whether any of some hashes is purged. It first looks for new purges.
+func (s *Service) Purged(ctx context.Context) func(hashes ...string) bool {
+	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
+	defer cancel()
+	_ = s.readPurges(ctx) // otherwise the known ones apply
+	return s.isPurged
 }
 
 // screened wraps an upload and its keep, so that purged content is refused, and other content gets its hashes.
 func (s *Service) screened(r io.Reader, add keep) (io.Reader, keep) {
-	uploaded := &firstBlock{Hash: sha256.New()}
+	uploaded := newBlockNames()
 	return io.TeeReader(r, uploaded), func(ctx context.Context, m schema.Medium, content io.Reader) (social.Media, error) {
 		head := make([]byte, min(m.Size, store.MaxBlock))
 		if _, err := io.ReadFull(content, head); err != nil {
 			return social.Media{}, fmt.Errorf("read an upload: %w", err)
 		}
-		m.Hashes = fmt.Sprint(store.BlockID(uploaded.Sum(nil)), store.BlockIDOf(head))
-		reading, cancel := context.WithTimeout(ctx, purgeTimeout)
-		defer cancel()
-		_ = s.readPurges(reading) // otherwise the known ones apply
-		if s.isPurged(strings.Fields(m.Hashes)...) {
+		m.Hashes = hashesOf(uploaded, head, m.Size)
+		if s.Purged(ctx)(strings.Fields(m.Hashes)...) {
 			return social.Media{}, errPurged
 		}
 		return add(ctx, m, io.MultiReader(bytes.NewReader(head), content))
 	}
 }
 
-// Hashes identifies the content of files, of which some may be gone or not be media. If thorough, it also reads the
-// media that have no hashes in their rows: remote ones, and those of earlier releases.
-func (s *Service) Hashes(ctx context.Context, thorough bool, ids ...string) (all schema.FileHashes, _ error) {
-	for _, id := range ids {
-		m, err := s.find(ctx, id)
-		if err != nil && social.KindOf(err) != social.NotFound {
-			return all, err
-		}
-		if isConverted(m) {
-			converted, err := s.Hashes(ctx, false, m.Conversion)
-			if all.Add(converted); err != nil {
-				return all, err
-			}
-		}
-		blocks, err := s.cfg.Files.Blocks(ctx, id)
-		if err != nil {
-			return all, err
-		}
-		if thorough && m.ID != "" && m.Hashes == "" {
-			m.Hashes = s.readHashes(ctx, m)
-		}
-		all.Add(schema.FileHashes{Files: []string{id}, Cached: strings.Fields(m.Copy), Blocks: append(blocks, strings.Fields(m.Hashes)...)})
-	}
-	return all, nil
-}
-
-// readHashes returns as much of Medium.Hashes as can be found out soon.
-func (s *Service) readHashes(ctx context.Context, m schema.Medium) (hashes string) {
-	ctx, cancel := context.WithTimeout(ctx, hashTimeout)
-	defer cancel()
-	content, err := s.open(ctx, m, original)
-	if err != nil {
-		return ""
-	}
-	defer content.Close()
-	if copied, ok := content.ReadSeekCloser.(cachedFile); ok {
-		hashes = copied.Hashes
-	}
-	if head, err := io.ReadAll(io.LimitReader(content, store.MaxBlock)); err == nil {
-		hashes += " " + store.BlockIDOf(head).String()
-	}
-	return hashes
-}
-
-// Purge destroys content on all nodes for good, and returns all that it has forbidden. Other files that begin with the same
-// block are copies, and are deleted too. A block that any further file needs is left alone.
-func (s *Service) Purge(ctx context.Context, h schema.FileHashes) (schema.FileHashes, error) {
-	zeros := store.BlockIDOf(make([]byte, store.MaxBlock)).String() // any file may need it later
-	copies := map[string]bool{}
-	err := s.eachUse(ctx, h.Blocks, func(file string, offset int64, block string) {
-		if offset == 0 && block != zeros {
-			copies[file] = true
-		}
-	})
-	if err != nil {
-		return h, err
-	}
-	more, err := s.Hashes(ctx, false, slices.Sorted(maps.Keys(copies))...)
-	if h.Add(more); err != nil {
-		return h, err
-	}
-	needed := map[string]bool{zeros: true}
-	err = s.eachUse(ctx, h.Blocks, func(file string, offset int64, block string) {
-		_, isCopy := slices.BinarySearch(h.Files, file)
-		needed[block] = needed[block] || !isCopy && offset > 0
-	})
-	if err != nil {
-		return h, err
-	}
-	h.Blocks = slices.DeleteFunc(h.Blocks, func(block string) bool { return needed[block] })
-	return h, s.forbid(ctx, h)
-}
-
-func (s *Service) eachUse(ctx context.Context, blocks []string, visit func(file string, offset int64, block string)) error {
-	for some := range slices.Chunk(blocks, 64) {
-		ranges := make([]store.Range, len(some))
-		for i, block := range some {
-			ranges[i] = schema.BlockUses(block, maxUses)
-		}
-		found, err := s.cfg.Rows.ScanMany(ctx, ranges...)
-		if err != nil {
-			return fmt.Errorf("find the copies of a file: %w", err)
-		}
-		for _, e := range slices.Concat(found...) {
-			piece, _, _ := schema.Pair(e.Key)
-			if file, offset, block, err := schema.SplitPiece(piece); err == nil {
-				visit(file, offset, block)
-			}
-		}
-	}
-	return nil
-}
-
-func (s *Service) forbid(ctx context.Context, h schema.FileHashes) error {
-	for names := range slices.Chunk(slices.Concat(h.Blocks, slices.Compact(slices.Sorted(slices.Values(slices.Concat(h.Files, h.Cached))))), purgeRows) {
+// Purge destroys the result of FindCopies on all nodes for good.
+func (s *Service) Purge(ctx context.Context, h schema.FileHashes) error {
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(h.Blocks, h.Sums, h.Files, h.Cached))))
+	for names := range slices.Chunk(all, purgeRows) {
 		ms := []store.Mutation{{Key: schema.LastPurge(), Op: store.Put}}
 		for _, name := range names {
-			ms = append(ms, store.Mutation{Key: schema.Purged(name), Op: store.Put})
+			ms = append(ms, store.Mutation{Key: schema.Purged(name), Op: store.Put, Value: []byte{1}})
 		}
 		if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 			return fmt.Errorf("record a purge: %w", err)
@@ -209,7 +117,8 @@ func (s *Service) readPurges(ctx context.Context) error {
 			return fmt.Errorf("read the purges: %w", err)
 		}
 		for _, e := range page {
-			next.names[schema.Other(e.Key)], r.After = true, e.Key.Sort
+			last, _ := e.Row.Last()
+			next.names[schema.Other(e.Key)], r.After = len(last.Value) == 0, e.Key.Sort
 		}
 		more = len(page) == r.Limit
 	}

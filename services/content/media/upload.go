@@ -166,6 +166,9 @@ func storePicture(ctx context.Context, m schema.Medium, p pictures.Picture, vide
 // add is the keep that stores a file in the cluster.
 func (s *Service) add(ctx context.Context, m schema.Medium, content io.Reader) (social.Media, error) {
 	f, err := s.cfg.Files.Create(ctx, m.Owner, content, contentSize(m), schema.EncodeMedium(m)...)
+	if err == nil {
+		err = s.list(ctx, f.ID, m)
+	}
 	if err != nil {
 		return social.Media{}, err
 	}

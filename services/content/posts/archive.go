@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -103,6 +104,12 @@ func (s *Service) Import(ctx context.Context, who social.Identity, posts []socia
 	copies := make([]social.ArchivedPost, len(posts))
 	for i, p := range posts {
 		p.ReplyTo, p.Quote = here[p.ReplyTo].ID, here[p.Quote].ID
+		answered := here[posts[i].ReplyTo]
+		if denied, err := s.replyDenied(ctx, who, &answered); err != nil {
+			return nil, err
+		} else if denied {
+			p.ReplyTo = ""
+		}
 		quoted := here[posts[i].Quote]
 		denied, err := s.quoteDenied(ctx, who, &quoted)
 		if err != nil {
@@ -145,7 +152,8 @@ func (s *Service) HasImported(ctx context.Context, who social.Identity, id strin
 // lost returns the parts of an archived post that its copy lacks.
 func lost(archived, made social.Post) (all []social.Skip) {
 	if archived.ReplyTo != "" && made.ReplyTo == "" {
-		all = append(all, social.Skip{Type: "reply", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it replies to does not exist here"})
+		all = append(all, social.Skip{Type: "reply", Reason: social.SkipNoSuchPost, Detail: "the post was imported, " +
+			"but the post that it replies to does not exist here or does not allow your reply"})
 	}
 	if archived.Quote != "" && made.Quote == "" {
 		all = append(all, social.Skip{Type: "quote", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it quotes does not exist here or cannot be quoted"})
@@ -216,16 +224,27 @@ func (im *importer) validEditTime(post string, at time.Time) bool {
 	return !at.Before(social.TimeOf(post)) && !at.After(im.now().Add(clockSlack))
 }
 
-// skipExisting skips posts that the account already has, under the original id or that of an
-// imported copy.
+// skipExisting skips posts that the account already has, or that a moderator has removed, under the original id or that
+// of an imported copy.
 func (im *importer) skipExisting(ctx context.Context, posts []social.ArchivedPost) error {
+	if len(posts) == 0 {
+		return nil
+	}
+	history, err := lookup.History(ctx, im.rows, im.who.User)
+	if err != nil {
+		return err
+	}
+	isRemoved := func(id string) bool { return history.HasRemoved(id, social.Item{}, time.Time{}) }
 	var keys []store.Key
 	var of []int
 	for i, p := range posts {
+		id := im.ids[p.ID]
+		if im.skipped[i] == "" && (isRemoved(p.ID) || isRemoved(id)) {
+			im.skipped[i] = social.SkipRemoved
+		}
 		if im.skipped[i] != "" {
 			continue
 		}
-		id := im.ids[p.ID]
 		keys, of = append(keys, schema.Post(id), schema.AuthorPost(im.who.User, id)), append(of, i, i)
 		if slot, _ := social.SlotOf(p.ID); slot == im.slot {
 			keys, of = append(keys, schema.AuthorPost(im.who.User, p.ID)), append(of, i)

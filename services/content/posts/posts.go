@@ -53,6 +53,10 @@ type Config struct {
 	Cache *memo.Cache
 	// Prefetcher, which may be nil, saves round trips for the posts of other nodes.
 	Prefetcher store.Prefetcher
+	// Steady reports whether all nodes have been reachable for a while. Nil means always.
+	Steady func() bool
+	// AlertAutoDelete, which may be nil, tells a member of a new rule unless its write has failed, and returns that error.
+	AlertAutoDelete func(ctx context.Context, user string, writeErr error) error
 }
 
 // Service implements the operations on posts. It is safe for concurrent use.
@@ -65,7 +69,9 @@ type Service struct {
 	now   func() time.Time
 	host  string // of Config.PublicURL
 
-	autoDeletions *rate.Limiter
+	autoDeletions   *rate.Limiter
+	alertAutoDelete func(ctx context.Context, user string, writeErr error) error
+	steady          func() bool
 	// These five may be nil.
 	federation   Federation
 	handleDomain func() string
@@ -90,6 +96,9 @@ func New(cfg Config) *Service {
 	}
 	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	s.autoDeletions = rate.NewLimiter(rate.Every(time.Minute/deletionsOfNode), deletionsOfNode)
+	if s.alertAutoDelete, s.steady = cfg.AlertAutoDelete, cfg.Steady; s.steady == nil {
+		s.steady = func() bool { return true }
+	}
 	s.watermarks, s.partitionOf = cfg.Watermarks, cfg.PartitionOf
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host

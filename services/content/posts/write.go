@@ -275,7 +275,21 @@ func Removal(p social.Post) []store.Mutation {
 	return append(removal, changeMedia(p.ID, p.Media, nil)...)
 }
 
-// Restoration returns the mutations that bring back a post that an action has removed, with new uploads as its media.
+// Unhiding returns the mutations that put back the row of a post that an action has hidden. They fail like those of
+// Restoration.
+func Unhiding(p social.Post, hidden schema.Hidden, action string) []store.Mutation {
+	p.Media = nil // its files are still attached
+	ms := Restoration(p, action)
+	hidden.Fields[schema.FieldRestoredBy] = []byte(action)
+	ms[0].Value, ms[0].Fields = hidden.Value, hidden.Fields.Fields()
+	if p.Pinned {
+		ms = append(ms, store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: store.Put})
+	}
+	return append(ms, store.Mutation{Key: schema.HiddenPost(p.ID), Op: store.Remove})
+}
+
+// Restoration returns the mutations that bring back a post that was removed without being hidden, as before
+// schema.WholeCases. Its media are new uploads.
 // They fail with store.ErrExists until fan-out has finished with the removal.
 func Restoration(p social.Post, action string) []store.Mutation {
 	ms := creation(p, p.ReplyToAuthor).Mutations

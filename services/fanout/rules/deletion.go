@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -200,6 +201,8 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 		return d.add(ctx, schema.EndMedia(e.Key)...)
 	case schema.FamilyReported:
 		return d.removeReport(ctx, e.Key)
+	case schema.FamilyCaseEntry:
+		return d.removeCaseEntry(ctx, e)
 	case schema.FamilyJobPlace:
 		_, _, p, _ := schema.SplitPlace(e.Key)
 		return d.add(ctx, present(schema.Job(owner, p.Job), false), present(e.Key, false))
@@ -226,4 +229,28 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 		return d.add(ctx, present(source, false), present(reverse, false))
 	}
 	return d.add(ctx, present(e.Key, false))
+}
+
+// removeCaseEntry removes a part of the evidence for an appeal that can no longer be granted.
+func (d *derivation) removeCaseEntry(ctx context.Context, e store.Entry) error {
+	entry, _ := schema.DecodeDocument[schema.Case](e.Row) // the collector finds the copies of a malformed one
+	ms := schema.RemoveCopies(entry.Copies)
+	post := schema.Last(e.Key)
+	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.HiddenPost(post), schema.Post(post)})
+	if err != nil {
+		return err
+	}
+	author := schema.First(e.Key)
+	hidden, _ := schema.DecodeDocument[schema.Hidden](rows[0])
+	isHiddenByIt := e.Key == schema.CaseEntry(author, hidden.Action, post) // and not anew by a later action
+	if isHiddenByIt {
+		ms = append(ms, schema.RemoveAsRead(schema.HiddenPost(post), rows[0]))
+	}
+	isOfReport, isPurged := entry.Text != "" || len(entry.Copies) > 0, !slices.ContainsFunc(rows, crdt.Row.Exists)
+	if !isOfReport && (isHiddenByIt || isPurged) {
+		if err := d.removeNotificationsAbout(ctx, author, post); err != nil {
+			return err
+		}
+	}
+	return d.add(ctx, append(ms, present(e.Key, false))...)
 }

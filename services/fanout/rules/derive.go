@@ -123,7 +123,13 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 			return nil
 		}
 		return d.pollClosed(ctx, k)
-	case schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile, schema.FamilyBucket, schema.FamilyUpload, schema.FamilyQueue, schema.FamilyAnnouncement:
+	case schema.FamilyHiddenPost:
+		if row.Exists() {
+			return nil
+		}
+		return d.removeLeftovers(ctx, k.Sort)
+	case schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile, schema.FamilyBucket, schema.FamilyUpload,
+		schema.FamilyQueue, schema.FamilyAnnouncement, schema.FamilyEvidence:
 		if row.Exists() {
 			return nil
 		}

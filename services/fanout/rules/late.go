@@ -3,6 +3,7 @@ package rules
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"grapevine/crdt"
@@ -100,7 +101,7 @@ const MaxPostponement = 10 * time.Minute
 // they are removed. It returns errPostponed instead of true while an owner is unreachable, and
 // while the restore that wrote the child may still write the parent.
 func (d *derivation) parentDeleted(parent store.Key, child crdt.Row) (bool, error) {
-	if row, err := d.get(parent); err != nil || row.Exists() {
+	if exists, err := d.parentExists(d.reads, parent); err != nil || exists {
 		return false, err
 	}
 	restored, err := d.restoredAt(parent.Slot)
@@ -111,14 +112,24 @@ func (d *derivation) parentDeleted(parent store.Key, child crdt.Row) (bool, erro
 		return false, errPostponed
 	}
 	everyone := consistency.Everyone(d.reads)
-	if _, err := d.rows.Get(everyone, parent); !errors.Is(err, store.ErrNotFound) {
+	if exists, err := d.parentExists(everyone, parent); err != nil || exists {
 		return false, err
 	}
 	if store.RequestOf(everyone).Missed() && !d.overdue {
 		return false, errPostponed
 	}
-	row, err := d.getFromMajority(parent)
-	return err == nil && !row.Exists(), err
+	exists, err := d.parentExists(consistency.Majority(d.reads), parent)
+	return err == nil && !exists, err
+}
+
+// parentExists counts a hidden post as existing. It reads both keys at once, because the row moves between them.
+func (d *derivation) parentExists(ctx context.Context, parent store.Key) (bool, error) {
+	keys := []store.Key{parent}
+	if parent.Family == schema.FamilyPost {
+		keys = append(keys, schema.HiddenPost(parent.Sort))
+	}
+	rows, err := d.rows.GetMany(ctx, keys)
+	return slices.ContainsFunc(rows, crdt.Row.Exists), err
 }
 
 // gone reports whether getFromAnyOwner finds no row.

@@ -126,7 +126,11 @@ func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.R
 	if err := d.hookGone(ctx, author, id, audience, row); err != nil {
 		return err
 	}
-	if err := d.removeNotifications(ctx, author, func(t schema.StoredNotification) bool { return t.About() == id }); err != nil {
+	hidden, err := d.get(schema.HiddenPost(id))
+	if err == nil && !hidden.Exists() { // otherwise they go with its case
+		err = d.removeNotificationsAbout(ctx, author, id)
+	}
+	if err != nil {
 		return err
 	}
 	ever, err := d.revisions(id)
@@ -137,6 +141,10 @@ func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.R
 		return err
 	}
 	return d.removePostChildren(ctx, id, false)
+}
+
+func (d *derivation) removeNotificationsAbout(ctx context.Context, author, post string) error {
+	return d.removeNotifications(ctx, author, func(t schema.StoredNotification) bool { return t.About() == post })
 }
 
 // removeTombstone removes the author post row and the edits of a deleted post, which record the
@@ -164,8 +172,11 @@ func (d *derivation) removeLeftovers(ctx context.Context, id string) error {
 }
 
 // removePostChildren removes rows under a post: either its source rows, such as edits, or all the
-// others.
+// others. Those of a hidden post stay.
 func (d *derivation) removePostChildren(ctx context.Context, id string, sources bool) error {
+	if hidden, err := d.get(schema.HiddenPost(id)); err != nil || hidden.Exists() {
+		return err
+	}
 	for _, family := range schema.Under(schema.FamilyPost) {
 		if schema.KindOf(family).IsSource() != sources {
 			continue

@@ -11,8 +11,8 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/services/accounts/access"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -41,7 +41,7 @@ func (s *Service) Order(ctx context.Context, who social.Identity, in social.NewJ
 	}
 	b := batch{who: who, once: s.once(who, in.Queue, in.Once), jobs: []social.NewJob{in}, files: files}
 	if actsForAccount(in.Queue) {
-		authorized, err := access.Authorize(ctx, s.cfg.Rows, who)
+		authorized, err := lookup.Authorize(ctx, s.cfg.Rows, who)
 		if err != nil {
 			return social.Job{}, err
 		}

@@ -12,8 +12,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"grapevine/services/accounts/access"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
@@ -91,7 +91,7 @@ func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, desc
 	t, err := txn.Perform(ctx, key, func(ctx context.Context, id string) (social.WorkerToken, error) {
 		return s.readToken(ctx, who.User, queue, id)
 	}, func(remember txn.Remember) (social.WorkerToken, error) {
-		authorized, err := access.Authorize(ctx, s.cfg.Rows, who)
+		authorized, err := lookup.Authorize(ctx, s.cfg.Rows, who)
 		if err != nil {
 			return none, err
 		}

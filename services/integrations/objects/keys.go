@@ -14,8 +14,8 @@ import (
 	"unicode/utf8"
 
 	"grapevine/crdt"
-	"grapevine/services/accounts/access"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
@@ -80,7 +80,7 @@ func (s *Service) newKey(ctx context.Context, who social.Identity, description s
 		if n >= social.MaxAccessKeys {
 			return social.AccessKey{}, social.Errorf(social.Conflict, "the account has reached the limit of %d access keys; revoke one first", n)
 		}
-		authorized, err := access.Authorize(tx, s.cfg.Rows, who)
+		authorized, err := lookup.Authorize(tx, s.cfg.Rows, who)
 		if err != nil {
 			return social.AccessKey{}, err
 		}

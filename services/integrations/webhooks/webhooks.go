@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/accounts/access"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
@@ -84,7 +84,7 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 		if n >= social.MaxWebhooks {
 			return social.Webhook{}, social.Errorf(social.Conflict, "you have reached the limit of %d webhooks; delete one first", n)
 		}
-		authorized, err := access.Authorize(tx, s.cfg.Rows, who)
+		authorized, err := lookup.Authorize(tx, s.cfg.Rows, who)
 		if err != nil {
 			return social.Webhook{}, err
 		}
@@ -175,7 +175,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, id string, pa
 			if h.Enabled, h.Reason = *patch.Enabled, ""; !h.Enabled {
 				h.Reason = disabledByOwner
 			}
-			authorized, err := access.Authorize(tx, s.cfg.Rows, who)
+			authorized, err := lookup.Authorize(tx, s.cfg.Rows, who)
 			if err != nil {
 				return social.Webhook{}, err
 			}

@@ -1,7 +1,11 @@
 package e2e_test
 
 import (
+	"bytes"
 	"fmt"
+	"io"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -95,5 +99,107 @@ func TestOldPostsAreDeletedSlowlyWithExceptions(t *testing.T) {
 		advanceClocks(w, 48*time.Hour)
 		w.Equal("[direct popular liked saved pinned]", left())
 		w.Succeeds(ada.GetPost(ctx, direct))
+	})
+}
+
+func postsOf(w *simcluster.Simulation, name string) []string {
+	return textsOf(testenv.Must(w.As(name, 0).UserPosts(w.T.Context(), client.Me, social.PageRequest{})).Items)
+}
+
+func TestAFanWhoIsSuspendedOrUnreachableStillKeepsAPost(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx, ada, bob := w.T.Context(), w.As("ada", 0), w.As("bob", 0)
+		w.Succeeds(bob.Like(ctx, w.PostText("ada", 0, "liked")), bob.Repost(ctx, w.PostText("ada", 0, "reposted")))
+		w.PostText("ada", 0, "ignored")
+		advanceClocks(w, 48*time.Hour)
+		w.Moderate(0, social.NewAction{Action: social.ActSuspend, User: "@bob"})
+		w.Settle()
+		rule := social.AutoDelete{Days: 1, KeepLikes: 1, KeepReposts: 1}
+		w.Equal("1", testenv.Must(ada.CountAutoDelete(ctx, rule)))
+		w.Equal("3", testenv.Must(ada.CountAutoDelete(ctx, social.AutoDelete{Days: 1})))
+
+		other := 1
+		for slices.Contains(w.OwnersOf("ada"), other) {
+			other++
+		}
+		w.Crash(other) // it may have a like
+		w.Succeeds(ada.SetAutoDelete(ctx, rule))
+		time.Sleep(4 * time.Minute)
+		w.Equal("[ignored reposted liked]", postsOf(w, "ada"))
+		w.Start(other)
+		time.Sleep(3 * time.Minute)
+		w.Equal("[reposted liked]", postsOf(w, "ada"))
+	})
+}
+
+// slowReader pauses for as long as the automatic deletion takes to begin.
+type slowReader struct{}
+
+func (slowReader) Read([]byte) (int, error) {
+	time.Sleep(4 * time.Minute)
+	return 0, io.EOF
+}
+
+func TestAutomaticDeletionWaitsForThePinsOfAnImport(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx, ada, bob := w.T.Context(), w.As("ada", 0), w.As("bob", 0)
+		w.Succeeds(bob.Pin(ctx, w.PostText("bob", 0, "pinned")), bob.Like(ctx, w.PostText("bob", 0, "liked")))
+		w.PostText("bob", 0, "old")
+		var archive bytes.Buffer
+		w.Succeeds(bob.Export(ctx, client.Me, &archive))
+		advanceClocks(w, 48*time.Hour)
+		w.Succeeds(ada.SetAutoDelete(ctx, social.AutoDelete{Days: 1}))
+
+		cutOff := archive.String()[:strings.Index(archive.String(), `{"type":"pin"`)]
+		filler := strings.Repeat(`{"type":"like","post":"`+social.NewID(0, time.Now())+`"}`+"\n", 200) // ends a batch
+		rest := archive.String()[len(cutOff):]
+		file := io.MultiReader(strings.NewReader(cutOff+filler), slowReader{}, strings.NewReader(rest))
+		w.Succeeds(ada.Import(ctx, client.Me, file))
+		time.Sleep(2 * time.Minute)
+		w.Equal("[liked pinned]", postsOf(w, "ada"))
+	})
+}
+
+func TestAnImportedReplyObeysTheReplyPolicy(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx, ada, bob := w.T.Context(), w.As("ada", 0), w.As("bob", 0)
+		root := w.PostText("ada", 0, "a question")
+		reply := testenv.Must(bob.Post(ctx, client.NewPost{Text: "rude", ReplyTo: root})).ID
+		var archive bytes.Buffer
+		w.Succeeds(bob.Export(ctx, client.Me, &archive))
+		w.Succeeds(bob.DeletePost(ctx, reply), ada.SetReplyPolicy(ctx, root, social.ReplyMentioned))
+		w.Settle()
+		w.Equal("1", testenv.Must(w.As("mia", 0).Import(ctx, client.Me, &archive)).Posts)
+		w.Settle()
+		thread := testenv.Must(ada.Thread(ctx, root, social.PageRequest{}))
+		w.Equal("[] 0", textsOf(thread.Descendants), thread.Post.Counts.Replies)
+	})
+}
+
+func TestAHiddenReplyStaysHiddenWhileTheNodesOfItsHostAreDown(t *testing.T) {
+	simcluster.Layout{Nodes: 6, Copies: 1}.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx, host := w.T.Context(), w.OwnersOf("ada")[0]
+		var others []string
+		for i := 0; len(others) < 2; i++ {
+			name := fmt.Sprint("guest", i)
+			if w.Join(name); w.OwnersOf(name)[0] != host {
+				others = append(others, name)
+			}
+		}
+		line := []string{w.PostText("ada", 0, "a question")}
+		for depth := range 45 { // more than a page shows above a post
+			reply := client.NewPost{Text: "deeper", ReplyTo: line[depth]}
+			line = append(line, testenv.Must(w.As(others[depth%2], 0).Post(ctx, reply)).ID)
+		}
+		w.Succeeds(w.As("ada", 0).HideReply(ctx, line[45]))
+		w.Settle()
+		reader := w.As(simcluster.Visitor, (host+1)%len(w.Nodes))
+		w.Equal("[]", testenv.Must(reader.Thread(ctx, line[44], social.PageRequest{})).Descendants)
+		w.Crash(host)
+		time.Sleep(time.Minute)
+		for _, page := range []social.PageRequest{{}, {AuthorFirst: true}} {
+			thread := testenv.Must(w.As(simcluster.Visitor, (host+2)%len(w.Nodes)).Thread(ctx, line[44], page))
+			w.Equal("[] true", textsOf(thread.Descendants), thread.Partial)
+		}
 	})
 }

@@ -135,7 +135,9 @@ func TestAPurgedPictureLeavesEveryNodeAndCannotReturn(t *testing.T) {
 		w.Crash(down)
 		w.Settle()
 
-		a := testenv.Must(w.Operator().Moderate(ctx, social.NewAction{Action: social.ActPurge, Post: post, Reason: "illegal"}))
+		purge := social.NewAction{Action: social.ActPurge, Post: post, Reason: "illegal"}
+		purge.Confirm = testenv.Must(w.Operator().PlanPurge(ctx, purge)).Confirm
+		a := testenv.Must(w.Operator().Moderate(ctx, purge))
 		w.Equal("true", len(a.Purged.Backups) > 0, a.Purged.Warning)
 		time.Sleep(30 * time.Second)
 		w.Equal(fmt.Sprint([]int{down}), holders())

@@ -72,6 +72,10 @@ func (s *Service) create(ctx context.Context, d *draft, r io.Reader, limit int64
 func (s *Service) fill(ctx context.Context, d *draft, r io.Reader, limit int64) (File, error) {
 	f := File{ID: d.id}
 	sum := md5.New()
+	isPurged := func(...string) bool { return false }
+	if s.cfg.Purged != nil {
+		isPurged = s.cfg.Purged(ctx)
+	}
 	puts, putting := errgroup.WithContext(ctx)
 	puts.SetLimit(inFlight)
 	for end := false; !end; {
@@ -101,6 +105,8 @@ func (s *Service) fill(ctx context.Context, d *draft, r io.Reader, limit int64) 
 			id, err := s.cfg.Blocks.Put(putting, data)
 			if err != nil {
 				return err
+			} else if isPurged(id.String()) {
+				return store.ErrPurged
 			}
 			return d.add(putting, offset, id.String())
 		})

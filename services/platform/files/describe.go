@@ -1,18 +1,20 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
 const (
 	// maxUsers is the number of uses of a block that Using reads.
 	maxUsers = 8
-	// maxSearched is the number of objects among which Describe looks for a file.
+	// maxSearched is the number of objects among which UseOf looks for a file.
 	maxSearched = 5000
 )
 
@@ -27,30 +29,69 @@ func Using(held func(store.IndexRange) ([]store.Entry, error), block store.Block
 	return slices.Compact(ids), err
 }
 
-// Describe tells an operator what uses a file, as far as that can be read.
-func Describe(ctx context.Context, rows store.Rows, id string) string {
-	account := func(user string) string {
-		row, _ := rows.Get(ctx, schema.User(user))
-		if u, err := schema.DecodeUser(user, row); err == nil && row.Exists() {
-			return "@" + u.Username
-		}
-		return user
+// Use says what a file is used for.
+type Use struct {
+	File   string
+	Kind   social.UseKind
+	Owner  string // "" if unknown
+	Post   string
+	Object string // BUCKET/KEY
+}
+
+// UseOf returns the use of a file, and false if that is gone.
+func UseOf(ctx context.Context, rows store.Rows, id string) (_ Use, exists bool, _ error) {
+	use := Use{File: id, Kind: social.UseOther}
+	found, err := rows.GetMany(ctx, []store.Key{schema.File(id)})
+	if err != nil || !found[0].Exists() {
+		return use, false, err
 	}
-	file, _ := rows.Get(ctx, schema.File(id))
-	if user := schema.TextOf(file, schema.FieldUsedBy); user != "" {
-		row, _ := rows.Get(ctx, schema.Post(user))
-		if p, err := schema.DecodePost(user, row); err == nil && row.Exists() {
-			return fmt.Sprintf("media of post %s by %s", user, account(p.Author))
+	m, _, _ := schema.DecodeMedium(id, found[0]) // any other file has no such owner
+	switch use.Owner = cmp.Or(m.Owner, schema.TextOf(found[0], schema.FieldOwner)); {
+	case use.Owner == social.Operators:
+		use.Kind = social.UseCommunity
+	case schema.IsSet(found[0], schema.FieldReport):
+		use.Kind = social.UseEvidence
+	case m.UsedBy != "" && m.UsedBy == m.Owner:
+		use.Kind = social.UseProfile
+	case m.UsedBy != "":
+		if found, err = rows.GetMany(ctx, []store.Key{schema.Post(m.UsedBy)}); err == nil && found[0].Exists() {
+			use.Kind, use.Post = social.UsePost, m.UsedBy
 		}
-		return "media of " + account(user)
+	case m.Owner == "":
+		err = findObject(ctx, rows, &use)
 	}
-	objects, _ := rows.Scan(ctx, store.Range{Slot: schema.File(id).Slot, Family: schema.FamilyObject, Limit: maxSearched})
+	return use, true, err
+}
+
+func findObject(ctx context.Context, rows store.Rows, use *Use) error {
+	slot := schema.File(use.File).Slot
+	objects, err := rows.Scan(ctx, store.Range{Slot: slot, Family: schema.FamilyObject, Limit: maxSearched})
 	for _, e := range objects {
 		last, _ := e.Row.Last()
-		if in, _ := schema.FileIn(schema.FamilyObject, last); in == id {
-			owner, name, _ := schema.Split(e.Key)
-			return fmt.Sprintf("object %.100q of %s", name, account(owner))
+		if in, _ := schema.FileIn(schema.FamilyObject, last); in == use.File {
+			use.Kind = social.UseObject
+			use.Owner, use.Object, _ = schema.Split(e.Key)
 		}
 	}
-	return "an upload or an attachment"
+	return err
+}
+
+// Describe tells an operator what uses a file, as far as that can be read.
+func Describe(ctx context.Context, rows store.Rows, id string) string {
+	use, _, _ := UseOf(ctx, rows, id)
+	if use.Owner == "" || use.Kind == social.UseOther {
+		return "an upload or an attachment"
+	}
+	account := use.Owner
+	row, _ := rows.Get(ctx, schema.User(use.Owner))
+	if u, err := schema.DecodeUser(use.Owner, row); err == nil && row.Exists() {
+		account = "@" + u.Username
+	}
+	switch use.Kind {
+	case social.UsePost:
+		return fmt.Sprintf("media of post %s by %s", use.Post, account)
+	case social.UseObject:
+		return fmt.Sprintf("object %.100q of %s", use.Object, account)
+	}
+	return "media of " + account
 }

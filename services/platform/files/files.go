@@ -31,6 +31,8 @@ type Config struct {
 	// PartitionOf returns the partition of a slot. Nil means that all reads and writes use a single
 	// replica, as in tests.
 	PartitionOf func(store.Slot) store.Partition
+	// Purged, which may be nil, returns a test for blocks that knows the latest purges. Blocks learns of them later.
+	Purged func(context.Context) func(blocks ...string) bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }

@@ -190,6 +190,7 @@ const (
 	withQueue
 	withChannel
 	withAnnouncement
+	withEvidence
 )
 
 // Handler specifies which owners process a change to a row.

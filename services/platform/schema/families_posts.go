@@ -135,6 +135,7 @@ var (
 	FamilyAutoDelete = family(Kind{Number: 188, Name: "automatic deletion", Key: Parts{userID("user"), label("what")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
 		Export: notExported(deletesAgain), Restore: notRestored(deletesAgain), Feed: notFed(personal), Access: Neutral})
+	_ = field(Field{Number: FieldAuthorized, Name: "authorized after", Feature: DisabledAutoDelete}, FamilyAutoDelete)
 )
 
 // The quotes that a post's count includes, and revocations, which are under the quoting post.

@@ -94,6 +94,7 @@ func TestRowIsFoundByItsParent(t *testing.T) {
 }
 
 func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
+	sum := store.BlockIDOf(nil).String()
 	t.Parallel()
 	user, other := social.NewID(7, at), social.NewID(9, at)
 	block := strings.Repeat("abcd", 16)
@@ -117,6 +118,9 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 		schema.Withheld(user, schema.Like(other, user)): {Slot: 9, Family: schema.FamilyDiscounted, Sort: other + "/" + user + "/21/" + user},
 		schema.PrivatelyReposted(user, other):           {Slot: 9, Family: schema.FamilyPrivateRepost, Sort: other + "/" + user},
 		{Slot: schema.User(user).Slot, Family: schema.FamilyPaused, Sort: user + "/" + other}: {Slot: 9, Family: schema.FamilyPausedFollower, Sort: other + "/" + user},
+		schema.FileSum(user, sum): {
+			Slot: schema.UnderHash(0, sum, 1).Slot, Family: schema.FamilySummedFile, Sort: sum + "/" + user,
+		},
 		schema.Applied(user, other):             schema.Applicant(other, user),
 		schema.Vote(user, other):                {Slot: 9, Family: schema.FamilyVoted, Sort: other + "/" + user},
 		schema.Bookmarked(user, other):          {Slot: 9, Family: schema.FamilyBookmark, Sort: other + "/" + user},

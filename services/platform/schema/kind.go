@@ -92,7 +92,11 @@ func (k *Kind) ForEveryOwner() bool { return k.Handler == everyOwner }
 
 // parent returns the family of the parent that rows are deleted with, or 0 if there is none.
 func (e Lifetime) parent() store.Family {
-	return [...]store.Family{withAccount: FamilyUser, withPost: FamilyPost, withList: FamilyList, withWebhook: FamilyWebhook, withFile: FamilyFile, withBucket: FamilyBucket, withUpload: FamilyUpload, withQueue: FamilyQueue, withChannel: FamilyChannel, withAnnouncement: FamilyAnnouncement}[e]
+	return [...]store.Family{
+		withAccount: FamilyUser, withPost: FamilyPost, withList: FamilyList, withWebhook: FamilyWebhook,
+		withFile: FamilyFile, withBucket: FamilyBucket, withUpload: FamilyUpload, withQueue: FamilyQueue,
+		withChannel: FamilyChannel, withAnnouncement: FamilyAnnouncement, withEvidence: FamilyEvidence,
+	}[e]
 }
 
 // DeletedWith reports whether rows are deleted with a parent: an account (FamilyUser), post, list,

@@ -22,11 +22,13 @@ type Medium struct {
 	VideoSize   int64
 	Source      string // the URL of a file on another server
 	Copy        string // the name of that file in the cache
-	// Hashes has the IDs that the first blocks of the upload and of the original would have, separated by a space.
+	// Hashes has the IDs that the first blocks of the upload and of the original would have and, if either has more
+	// blocks, the sum of the upload. Spaces separate them.
 	Hashes string `json:",omitempty"`
 	// Conversion is the id of the file that is served in place of a video that browsers cannot play, or Converting.
 	Conversion string `json:",omitempty"`
 	UsedBy     string // the post that it is attached to, the account if it is a profile image, or the file if it is a thumbnail
+	IsEvidence bool   `json:"-"` // a copy that only moderators may load
 }
 
 // Converting is the Medium.Conversion of a video that waits for it.
@@ -182,6 +184,7 @@ func DecodeMedium(file string, row crdt.Row) (m Medium, ok bool, err error) {
 		},
 		Owner: rec.Owner, PreviewType: rec.PreviewType, PreviewSize: rec.PreviewSize, VideoSize: play.VideoSize, UsedBy: TextOf(row, FieldUsedBy), Source: TextOf(row, FieldSource),
 		Hashes: TextOf(row, FieldHashes), Conversion: TextOf(row, FieldConversion),
+		IsEvidence: IsSet(row, FieldReport),
 	}
 	if m.Media, m.Copy = Shown(file, m), TextOf(row, FieldCopy); m.Source != "" {
 		m.Copy = cmp.Or(m.Copy, file)

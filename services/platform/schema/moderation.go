@@ -20,12 +20,10 @@ func Report(state, id string) store.Key {
 	return store.Key{Slot: slot(id), Family: FamilyReport, Sort: state + separator + id}
 }
 
-// OpenReportsInSlot selects the open reports in the slot of an account, post or file. They include
+// OldestReportsInSlot selects the reports of a state in the slot of an account, post or file. They include
 // all reports on its account. after, if not empty, is the id of the last one already seen.
-func OpenReportsInSlot(id, after string, limit int) store.Range {
-	r := Of(FamilyReport, social.ReportOpen, after, false, limit)
-	r.Slot = slot(id)
-	return r
+func OldestReportsInSlot(id, state, after string, limit int) store.Range {
+	return ofIn(slot(id), FamilyReport, state, after, false, limit)
 }
 
 // ReportsInSlot selects the reports of a state in an account's slot, newest first.

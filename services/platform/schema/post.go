@@ -48,6 +48,22 @@ func HiddenReply(user, reply string) store.Key { return pair(FamilyHiddenReply, 
 // AutoDelete is the key of a Document of a user's social.AutoDelete.
 func AutoDelete(user string) store.Key { return pair(FamilyAutoDelete, user, "posts") }
 
+// IsAutoDeleteEnabled is IsAuthorized for that row. If an earlier release has written it, only its time can tell.
+func IsAutoDeleteEnabled(rule, credential crdt.Row) bool {
+	_, hasField := rule.Field(FieldAuthorized)
+	reset, _ := credential.Field(FieldReset)
+	return IsAuthorized(rule, credential) || !hasField && rule.Time() > reset.Time
+}
+
+// AutoDeletePause is the key of a row that pauses a user's automatic deletion. run is the ID of an import.
+func AutoDeletePause(user, run string) store.Key { return pair(FamilyAutoDelete, user, "import-"+run) }
+
+// AutoDeletePauses selects those rows, the newest first.
+func AutoDeletePauses(user string, limit int) store.Range {
+	all := AutoDeletePause(user, "")
+	return store.Range{Slot: all.Slot, Family: all.Family, Prefix: all.Sort, Reverse: true, Limit: limit}
+}
+
 // Quote is the key of a quoting post, under the post that it quotes.
 func Quote(post, quote string) store.Key { return pair(FamilyQuote, post, quote) }
 

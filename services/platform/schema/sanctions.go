@@ -3,6 +3,7 @@ package schema
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/social"
@@ -64,8 +65,9 @@ func DecodeLoggedAction(row crdt.Row) (LoggedAction, error) {
 	a, err := DecodeDocument[social.Action](row)
 	sanctions, unread := decodeTexts(row, FieldSanctions)
 	e := LoggedAction{Action: a, IsLegacy: !IsSet(row, FieldSanctions), sanctions: sanctions, Mailboxes: Mailboxes(row)}
-	err = cmp.Or(err, unread, decodeOptional(row, FieldFileHashes, &e.Files))
-	return e, err
+	files, malformed := DecodeFileHashes(row, FieldFileHashes)
+	e.Files = files
+	return e, cmp.Or(err, unread, malformed)
 }
 
 // History is the audit log of an account, oldest first.
@@ -75,6 +77,14 @@ type History []LoggedAction
 func (h History) IsUndone(id string) bool {
 	return slices.ContainsFunc(h, func(e LoggedAction) bool {
 		return e.Action.Action == social.ActRestore && (e.Undoes == id || slices.Contains(e.sanctions, id))
+	})
+}
+
+// HasRemoved reports whether a moderator has removed a post or an item after some time, and that is not undone.
+func (h History) HasRemoved(post string, item social.Item, after time.Time) bool {
+	return slices.ContainsFunc(h, func(e LoggedAction) bool {
+		isRemoval := e.Action.Action == social.ActPurge || e.Action.Action == social.ActRemove && !h.IsUndone(e.ID)
+		return e.Post == post && e.Item == item && e.CreatedAt.After(after) && isRemoval
 	})
 }
 

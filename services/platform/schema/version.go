@@ -39,6 +39,19 @@ var StoredIndexes = feature(Feature{Name: "indexes that keep long lists and larg
 // RingSteps is the announcement of changes in the ring view. Without it, a new weight or zone takes effect at once.
 var RingSteps = feature(Feature{Name: "replacing nodes that stay down, and changing the number of copies", Version: 6})
 
+// FileSums lets a purge find the media that were made from the same upload.
+var FileSums = feature(Feature{Name: "purging copies of a picture in other sizes", Version: 6, Before: omitted})
+
+// WholeCases is what an action keeps for its appeal beyond one report and a copy of the post.
+var WholeCases = feature(Feature{
+	Name: "keeping all evidence, and a removed post's likes and replies, for an appeal", Version: 6, Before: omitted,
+})
+
+// DisabledAutoDelete is the effect of a password reset on a rule that deletes old posts.
+var DisabledAutoDelete = feature(Feature{
+	Name: "disabling automatic deletion by a password reset", Version: 6, Before: written,
+})
+
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 

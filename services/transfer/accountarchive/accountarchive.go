@@ -37,6 +37,8 @@ type Posts interface {
 	ArchiveEdits(ctx context.Context, p social.ArchivedPost, visit func(social.ArchivedEdit) error) error
 	CheckArchived(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error)
 	Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) ([]social.PostImport, error)
+	PauseAutoDelete(ctx context.Context, who social.Identity, run string) error
+	ResumeAutoDelete(ctx context.Context, who social.Identity, run string) error
 	HasImported(ctx context.Context, who social.Identity, id string) (bool, error)
 	Bookmarks(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error)
 	ImportEdits(ctx context.Context, who social.Identity, edits []social.ArchivedEdit) (skipped []string, err error)

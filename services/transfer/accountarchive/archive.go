@@ -19,7 +19,7 @@ import (
 // Mastodon's archive has the profile in actor.json, the posts in outbox.json, their files, and the URIs of
 // bookmarked and liked posts. Where the result names a line, that is the number of an item in one of these.
 
-// importArchive imports Mastodon's archive. It leaves out reposts and likes, which would be sent to their authors.
+// importArchive imports Mastodon's archive. It leaves out reposts and likes of others' posts, which would notify them.
 func (im *importer) importArchive(ctx context.Context, r io.Reader, format string) error {
 	u := &unpacked{temporary: temporary{dir: im.Dir}}
 	defer u.remove()
@@ -37,23 +37,30 @@ func (im *importer) importArchive(ctx context.Context, r io.Reader, format strin
 	if err != nil {
 		return err
 	}
-	err = u.eachItem("bookmarks.json", func(number int, item []byte) error {
-		var uri string
-		_ = json.Unmarshal(item, &uri) // then it is not found
-		if im.line = number; o.ids[uri] == "" {
-			return im.bookmark(ctx, uri)
-		}
-		if queueItem(im, &im.pendingMarks[slices.Index(marks[:], social.MarkBookmark)], o.ids[uri]) {
-			return im.flushMarks(ctx)
-		}
-		return nil
-	})
-	err = cmp.Or(err, u.eachItem("likes.json", func(number int, _ []byte) error {
-		im.skip(string(social.MarkLike), social.SkipNotImportable, "liking would notify the author", number)
+	err = im.archivedMarks(ctx, u, o, social.MarkBookmark, func(uri string) error { return im.bookmark(ctx, uri) })
+	err = cmp.Or(err, im.archivedMarks(ctx, u, o, social.MarkLike, func(string) error {
+		im.skip(string(social.MarkLike), social.SkipNotImportable, "liking would notify the author", im.line)
 		return nil
 	}))
 	im.done.Complete = err == nil
 	return err
+}
+
+// archivedMarks imports the bookmarks or the likes of the archive's own posts, and passes the others to foreign.
+func (im *importer) archivedMarks(
+	ctx context.Context, u *unpacked, o outbox, mark social.MarkKind, foreign func(uri string) error,
+) error {
+	return u.eachItem(string(mark)+"s.json", func(number int, item []byte) error {
+		var uri string
+		_ = json.Unmarshal(item, &uri) // then it is not found
+		if im.line = number; o.ids[uri] == "" {
+			return foreign(uri)
+		}
+		if queueItem(im, &im.pendingMarks[slices.Index(marks[:], mark)], o.ids[uri]) {
+			return im.flushMarks(ctx)
+		}
+		return nil
+	})
 }
 
 func (im *importer) archivedProfile(ctx context.Context, u *unpacked) error {

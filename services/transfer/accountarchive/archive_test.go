@@ -182,3 +182,14 @@ func TestAnArchiveThatCannotBeReadIsRefusedWithTheCause(t *testing.T) {
 		t.Errorf("with a damaged picture: %+v", done)
 	}
 }
+
+func TestAnArchivesLikesOfItsOwnPostsAreImported(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.Dir = t.TempDir()
+	const likes = `{"orderedItems":["https://old.example/users/ann/statuses/1","https://far.example/1"]}`
+	done := w.importFile(w.signUp("ann"), w.zipped(with(mastodonArchive(w), "likes.json", likes), below("")))
+	if done.Likes != 1 || skipped(done, "like", social.SkipNotImportable) != 1 {
+		t.Errorf("got %+v", done)
+	}
+}

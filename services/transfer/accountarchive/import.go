@@ -51,6 +51,9 @@ func (s *Service) ImportWith(ctx context.Context, r io.Reader, who social.Identi
 	if err == nil {
 		err = im.flush(ctx)
 	}
+	if err == nil && im.pause != "" {
+		err = s.Posts.ResumeAutoDelete(ctx, who, im.pause)
+	}
 	failures = im.reportFailures()
 	return im.done, failures, err
 }
@@ -118,7 +121,8 @@ type importer struct {
 	table    *table    // nil unless the file is CSV
 	failures []failure // of table
 
-	hadNoMutedWords bool // before the import added some
+	hadNoMutedWords bool   // before the import added some
+	pause           string // of the automatic deletion; "" until the first post
 
 	currentFile *fileImport             // nil if no file is being imported
 	files       map[string]social.Media // by id in the export; a rejected file has no local id
@@ -395,6 +399,12 @@ func (im *importer) flush(ctx context.Context) error {
 }
 
 func (im *importer) flushPosts(ctx context.Context) error {
+	if len(im.pendingPosts.items) > 0 {
+		im.pause = cmp.Or(im.pause, social.NewID(0, im.Now()))
+		if err := im.Posts.PauseAutoDelete(ctx, im.who, im.pause); err != nil {
+			return err
+		}
+	}
 	results, err := im.Posts.Import(ctx, im.who, im.pendingPosts.items)
 	skipped := make([]string, len(results))
 	for i, r := range results {

@@ -124,7 +124,12 @@ func (s *Service) begin(ctx context.Context, in social.AccountRestore, rows []pl
 	if len(rows) != 2 || rows[0].Key != schema.User(in.Account) || rows[1].Key != schema.Credential(in.Account) {
 		return 0, social.InvalidField("rows", "must be the account and its credential; use grapevine restore --account")
 	}
-	saved, err := schema.DecodeUser(in.Account, rows[0].Row)
+	history, err := lookup.History(consistency.Majority(ctx), s.Store, in.Account)
+	if err != nil {
+		return 0, err
+	}
+	user := store.Entry{Key: rows[0].Key, Row: withoutRemovedProfile(rows[0].Row, history, in.Taken)}
+	saved, err := schema.DecodeUser(in.Account, user.Row)
 	if err != nil {
 		return 0, social.InvalidField("rows", "has an account that cannot be read; use another backup")
 	}
@@ -155,15 +160,14 @@ func (s *Service) begin(ctx context.Context, in social.AccountRestore, rows []pl
 	if err := s.markRestored(ctx, in, rows[0].Entry); err != nil {
 		return 0, err
 	}
-	return s.revive(ctx, in, rows[0].Entry, rows[1].Entry, name, now, run)
+	return s.revive(ctx, in, user, rows[1].Entry, name, now, history, run)
 }
 
 // revive undoes the deletion of an account, and restores its user row and its credential.
-func (s *Service) revive(ctx context.Context, in social.AccountRestore, user, credential store.Entry, name string, now state, run progress) (int, error) {
-	history, err := lookup.History(consistency.Majority(ctx), s.Store, in.Account)
-	if err != nil {
-		return 0, err
-	}
+func (s *Service) revive(
+	ctx context.Context, in social.AccountRestore, user, credential store.Entry, name string, now state,
+	history schema.History, run progress,
+) (int, error) {
 	named := schema.Text(schema.FieldUsername, name)
 	closed, canLogIn := now.closeCredential(credential.Row, name, &run)
 	user.Row = schema.WithFields(now.closeUser(user.Row, history, in.Taken, canLogIn, &run), named)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"grapevine/crdt"
@@ -119,6 +120,14 @@ func (a account) close(ctx context.Context, e store.Entry) (_ []store.Entry, not
 	case f == schema.FamilyPost:
 		rows, note := a.closePost(e)
 		return rows, note, nil
+	case f == schema.FamilyObject && a.wasRemoved(e, social.Item{Object: strings.TrimPrefix(e.Key.Sort, a.id+"/")}),
+		f == schema.FamilyProfilePicture && a.wasRemoved(e, social.Item{Profile: true}):
+		return nil, "", nil
+	case f == schema.FamilyChannel &&
+		a.wasRemoved(e, social.Item{Channel: social.PrivateChannel(a.id, schema.Other(e.Key))}):
+		for i := range e.Row.Births {
+			e.Row.Births[i].Value = []byte(social.RemovedTitle)
+		}
 	case f == schema.FamilyFollowing && schema.Other(e.Key) == a.id && a.Locked:
 		if !a.ties.Accounts.Has(e.Key) {
 			return []store.Entry{schema.Beside(e.Row, store.Mutation{Key: schema.Applied(schema.First(e.Key), a.id)})}, noteRequests, nil
@@ -151,6 +160,21 @@ func (a account) close(ctx context.Context, e store.Entry) (_ []store.Entry, not
 	return with(), "", nil
 }
 
+// wasRemoved reports whether a moderator has removed an item since its row was created.
+func (a account) wasRemoved(e store.Entry, item social.Item) bool {
+	created, _ := e.Row.Last()
+	return a.history.HasRemoved("", item, created.Time.Time())
+}
+
+// withoutRemovedProfile clears the profile in a saved user row, if a moderator has done that since the backup.
+func withoutRemovedProfile(row crdt.Row, history schema.History, taken time.Time) crdt.Row {
+	if !history.HasRemoved("", social.Item{Profile: true}, taken) {
+		return row
+	}
+	return withChanges(row, schema.Text(schema.FieldDisplayName, ""), schema.Text(schema.FieldBio, ""),
+		schema.Text(schema.FieldAvatar, ""), schema.Text(schema.FieldHeader, ""), schema.Text(schema.FieldProfile, ""))
+}
+
 // mayStayPublic reports whether an object can keep its ACL. A later policy of its bucket may have overridden that.
 func (a account) mayStayPublic(ctx context.Context, object store.Entry) (bool, error) {
 	if !schema.IsSet(object.Row, schema.FieldObjectPublic) {
@@ -164,11 +188,12 @@ func (a account) mayStayPublic(ctx context.Context, object store.Entry) (bool, e
 // closePost gives a post the limits that its author, moderators and the author whom it quotes have set since.
 func (a account) closePost(e store.Entry) (rows []store.Entry, note string) {
 	id, limits := e.Key.Sort, a.last.LimitsOf(e.Key)
+	if a.history.HasRemoved(id, social.Item{}, time.Time{}) {
+		return nil, ""
+	}
 	for _, act := range a.history {
 		switch {
 		case act.Post != id:
-		case act.Action.Action == social.ActRemove && !a.history.IsUndone(act.ID), act.Action.Action == social.ActPurge:
-			return nil, ""
 		case act.Action.Action == social.ActMarkSensitive:
 			e.Row = withChanges(e.Row, schema.Text(schema.FieldMarked, act.ID))
 		case act.Action.Action == social.ActRestore && act.IsLegacy:

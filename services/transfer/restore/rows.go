@@ -24,7 +24,7 @@ type account struct {
 	*Service
 	state
 	social.User
-	history schema.History // read only for posts
+	history schema.History // read only for what moderators can remove
 }
 
 // verdict is what becomes of a row of a backup.
@@ -46,7 +46,8 @@ func restoredIf(ok bool) verdict {
 
 // restoreRows restores those of some rows that may come back, and counts them in out.
 func (s *Service) restoreRows(ctx context.Context, a account, rows []plan.Row, out *social.RestoredAccount) (err error) {
-	if slices.ContainsFunc(rows, func(r plan.Row) bool { return r.Key.Family == schema.FamilyPost }) {
+	removable := []store.Family{schema.FamilyPost, schema.FamilyObject, schema.FamilyChannel, schema.FamilyProfilePicture}
+	if slices.ContainsFunc(rows, func(r plan.Row) bool { return slices.Contains(removable, r.Key.Family) }) {
 		if a.history, err = lookup.History(consistency.Majority(ctx), s.Store, a.id); err != nil {
 			return err
 		}

@@ -259,3 +259,31 @@ func TestAnAccountIsRestoredOnlyWithAFreeNameAndWhileAllNodesAreUp(t *testing.T)
 		w.equal("[the first] []", texts(namesake.UserPosts(w.ctx, "@ada_1", page)), texts(namesake.UserPosts(w.ctx, "@ada", page)))
 	})
 }
+
+func TestARestoreDoesNotUndoWhatModeratorsHaveRemovedSince(t *testing.T) {
+	for _, isDeleted := range []bool{false, true} {
+		t.Run(fmt.Sprint("deleted: ", isDeleted), func(t *testing.T) {
+			simulate(t, func(w *world) {
+				ada := w.signUp("ada")
+				must(ada.UpdateUser(w.ctx, client.Me, client.UserPatch{Bio: new("a slur")}))
+				must(ada.SetAvatar(w.ctx, client.Me, picture(32)))
+				channel := must(ada.CreateChannel(w.ctx, client.NewChannel{Title: "a slur"}))
+				w.settle()
+				backup := w.backUp()
+				w.settle()
+				for _, item := range []social.Item{{Profile: true}, {Channel: channel.Name}} {
+					removal := social.NewAction{Action: social.ActRemove, User: ada.id, Item: item, Reason: "rude"}
+					must(w.operator(1).Moderate(w.ctx, removal))
+				}
+				if isDeleted {
+					w.do(ada.DeleteUser(w.ctx, client.Me))
+				}
+				time.Sleep(2 * time.Minute)
+				w.restore(backup, "ada")
+				ada = w.logIn("ada")
+				u := must(ada.User(w.ctx, client.Me))
+				w.equal("(removed)", u.Bio, u.Avatar, must(ada.Channels(w.ctx)).Items[0].Title)
+			})
+		})
+	}
+}

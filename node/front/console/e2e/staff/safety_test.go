@@ -31,11 +31,14 @@ func controllingPosts(s *browsertest.Fixture, ada, bob *browsertest.Account) {
 
 	p.GoTo("/settings/auto-delete")
 	p.Send("#auto-delete", "days", "30", "keep_likes", "5")
+	p.Shows("dialog", "This deletes 0 posts now")
 	p.Send("dialog")
 	p.Shows("body", "Changes saved")
 	p.Reload()
 	p.Has("[name=days]", "30")
 	p.CheckLayout("auto-delete")
+	p.GoTo("/settings/sessions")
+	p.Shows("#access", "Deletes posts after 30 days")
 	s.Page(bob, "/post/"+root).Until(`document.querySelector('.focus [data-act=reply]')?.disabled && document.querySelectorAll('.post').length === 1`)
 }
 
@@ -54,6 +57,7 @@ func removingAndPurging(s *browsertest.Fixture, mia, ada, bob *browsertest.Accou
 	p.Shows("main", "No open reports.")
 
 	bob.PostPicture("Illegal", nil)
+	ada.PostPicture("The same picture", nil)
 	ada.Call("POST", "/v1/reports", map[string]string{"post": bob.Newest().ID, "reason": "legal"})
 	bob.Call("DELETE", "/v1/users/me", nil)
 	p.Reload()
@@ -64,6 +68,9 @@ func removingAndPurging(s *browsertest.Fixture, mia, ada, bob *browsertest.Accou
 	p.Shows("main", "No open reports.")
 	p.GoTo("/moderation/log")
 	p.Click("[data-action=purge]")
+	p.Shows(".purge-plan", "Also destroy")
+	p.CheckLayout("purge-plan")
+	p.Click(".purge-plan [type=checkbox]")
 	p.Send("dialog", "reason", "Illegal")
 	p.Shows("dialog", "may still hold them")
 }

@@ -16,6 +16,7 @@ import { Avatar, Handle, Name } from '../ui/user';
 import { actOnReports, sayDone } from './bulk';
 import { byAccount, canActOn, isComplaint, openReportsAbout, type Report, reloadAll, restricts, subjectOf } from './data';
 import { Duration, endOf } from './duration';
+import { loadPlans, PurgePlans, purge } from './purge';
 import { categories } from './wording';
 
 export type Act = Exclude<Schemas['NewBulkAction']['action'], 'assign' | 'unassign'>;
@@ -120,10 +121,13 @@ function outcomeOf(act: Act, count: number) {
 /** Asks for a reason, and acts. */
 export async function askToAct(action: Act, target: Target) {
   const resolved = await resolvedBy(action, target);
+  const subjects = 'user' in target ? [{ ...target, user: target.user.id }] : target.reports.map((r) => ({ report: r.id }));
+  const plans = action === 'purge' && (await loadPlans(subjects));
   const key = newKey();
   const about = 'user' in target ? [target.user.id, contentOf(target)] : target.reports.map((r) => r.id).slice(0, 3);
   const effect = effectOf(action, target);
   async function act({ reason, days }: Values) {
+    if (plans) return purge(plans, reportsOf(target), reason, key);
     const order = { action, reason, ends_at: endOf(days) };
     if ('reports' in target) return actOnReports(target.reports, order, key);
     const deed = await api.post('/v1/moderation/actions', { body: { ...order, ...target, user: target.user.id } }, { key });
@@ -136,6 +140,7 @@ export async function askToAct(action: Act, target: Target) {
     <>
       <Accounts users={accountsOf(target)} reports={resolved} />
       {effect && <p>{effect}</p>}
+      {plans && <PurgePlans plans={plans} />}
       <p class="resolves">{outcomeOf(action, resolved.length)}</p>
       <TextArea
         label={needsReason(action) ? t('Reason') : t('Reason (optional)')}

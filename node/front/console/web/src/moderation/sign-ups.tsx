@@ -70,6 +70,7 @@ function Import({ rules }: { rules: List }) {
       <Input label={t('A file with one entry on each line, CSV or JSON')} name="body" type="file" required />
       <div role="status">
         {done && <p>{plural(done.added, 'Added {count} rule', 'Added {count} rules')}</p>}
+        {done?.skipped_columns && <p>{t('These columns were not used: {names}', { names: done.skipped_columns.join(', ') })}</p>}
         {done && <FailedRows of={done} />}
       </div>
     </AddForm>

@@ -1,7 +1,7 @@
 // What can read or act for the account without a login. A password reset disables it.
 
 import { api } from '../core/api';
-import { date, t } from '../core/i18n';
+import { date, duration, t } from '../core/i18n';
 import { usePages } from '../core/load';
 import type { Schemas } from '../core/types';
 import { Button } from '../ui/button';
@@ -20,10 +20,12 @@ const kindOf = ({ kind, target: id = '', queue = '' }: Access): { label: string;
     access_key: { label: t('Access key'), remove: () => api.delete('/v1/users/{user}/keys/{access_key}', { user: 'me', access_key: id }) },
     worker_token: { label: t('Worker token'), remove: () => api.delete('/v1/queues/{queue}/tokens/{id}', { queue, id }) },
     scheduled_post: { label: t('Scheduled post'), remove: () => api.delete('/v1/jobs/{id}', { id }) },
+    auto_delete: { label: t('Automatic deletion'), remove: () => api.put('/v1/auto-delete', { body: { days: 0 } }) },
   })[kind];
 
 function Item({ access, reload }: { access: Access; reload: () => Promise<void> }) {
-  const { id, kind, name, target, queue, created_at, enabled } = access;
+  const { id, kind, target, queue, created_at, enabled } = access;
+  const name = kind === 'auto_delete' ? t('Deletes posts after {age}', { age: duration(Number(access.name), 'day') }) : access.name;
   const { label, remove } = kindOf(access);
   const named = <span class="visually-hidden"> {name || target}</span>;
   async function confirmRemoval() {

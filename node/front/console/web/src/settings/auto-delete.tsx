@@ -1,6 +1,7 @@
 import { api } from '../core/api';
-import { duration, t } from '../core/i18n';
+import { duration, plural, t } from '../core/i18n';
 import { useLoad } from '../core/load';
+import type { Schemas } from '../core/types';
 import { confirmAction } from '../ui/dialog';
 import { Check, Form, Input, Select, Submit, type Values } from '../ui/form';
 import { Await } from '../ui/page';
@@ -15,6 +16,11 @@ const ages = (current: number) => ({
 const Threshold = ({ label, name, value }: { label: string; name: string; value?: number }) => (
   <Input type="number" min={1} max={1_000_000} label={label} name={name} defaultValue={String(value ?? '')} />
 );
+
+async function countPosts(body: Schemas['AutoDelete'], after?: string): Promise<number> {
+  const { posts, next } = await api.post('/v1/auto-delete/count', { body, after });
+  return next ? posts + (await countPosts(body, next)) : posts;
+}
 
 export function AutoDelete() {
   const stored = useLoad('automatic deletion', () => api.get('/v1/auto-delete'));
@@ -32,7 +38,14 @@ export function AutoDelete() {
       keep_reposts: Number(values.keep_reposts ?? 0),
     };
     const question = { title: t('Delete your old posts, starting now?'), verb: t('Delete') };
-    if (body.days > 0 && !(await confirmAction(question, t('This cannot be undone.')))) return;
+    if (body.days > 0) {
+      const loss = plural(
+        await countPosts(body),
+        'This deletes {count} post now, and others as they age. It cannot be undone.',
+        'This deletes {count} posts now, and others as they age. It cannot be undone.',
+      );
+      if (!(await confirmAction(question, loss))) return;
+    }
     stored.set(await api.put('/v1/auto-delete', { body }));
     say(t('Changes saved'));
   }

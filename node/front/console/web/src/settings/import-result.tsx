@@ -60,6 +60,7 @@ const reasons = (): Record<Schemas['Skip']['reason'], string> => ({
   'no-such-post': t('Post not found'),
   'no-such-user': t('Account not found'),
   'not-importable': t('Cannot be imported'),
+  removed: t('Removed by a moderator'),
   repeated: t('Listed twice'),
   unknown: t('Unknown kind of data'),
   yourself: t('Your own account'),

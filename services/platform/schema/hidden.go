@@ -1,0 +1,48 @@
+package schema
+
+import (
+	"grapevine/crdt"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// While the removal of a post can be appealed, its row is moved to another key. So every reader finds the post deleted,
+// but fan-out keeps the rows under it.
+
+// HiddenPost is the key of the Document of a Hidden.
+func HiddenPost(post string) store.Key { return single(FamilyHiddenPost, post) }
+
+// Hidden is the row of a post that an action has removed.
+type Hidden struct {
+	Action string      `json:"action"`
+	Value  []byte      `json:"value"`
+	Fields fieldValues `json:"fields"`
+}
+
+// Hide returns the mutations that keep the row of a post for as long as the Case of an action.
+func Hide(author, post, action string, row crdt.Row) ([]store.Mutation, error) {
+	value, err := birthValue(row)
+	h := Hidden{Action: action, Value: value, Fields: fieldValues{}}
+	edit, isEdited := row.Field(FieldEdit)
+	for _, f := range row.Fields {
+		current, _ := row.Field(f.ID)
+		describesText := f.ID == FieldEditMentions || f.ID == FieldNamed || f.ID == FieldMarkup
+		// Written back together with the edit, an outdated one would pass for valid.
+		if isOutdated := describesText && isEdited && current.Dot != edit.Dot; !isOutdated {
+			h.Fields[f.ID] = current.Value
+		}
+	}
+	return []store.Mutation{
+		{Key: HiddenPost(post), Op: store.Put, Value: Document(h)},
+		{Key: CaseEntry(author, action, post), Op: store.Put, Value: Document(Case{})},
+	}, err
+}
+
+// Post decodes the post, given its ID.
+func (h Hidden) Post(id string) (social.Post, error) {
+	row := crdt.Row{Births: []crdt.Birth{{Value: h.Value}}}
+	for _, f := range h.Fields.Fields() {
+		row.Fields = append(row.Fields, crdt.Field{ID: f.ID, Value: f.Value})
+	}
+	return DecodePost(id, row)
+}
