@@ -3,7 +3,6 @@ package media
 import (
 	"context"
 	"crypto/sha256"
-	"fmt"
 	"hash"
 	"io"
 	"slices"
@@ -184,16 +183,4 @@ func (s *Service) withCachedHashes(ctx context.Context, m schema.Medium) schema.
 		_ = copied.Close()
 	}
 	return m
-}
-
-// list writes the listing of a new file.
-func (s *Service) list(ctx context.Context, id string, m schema.Medium) error {
-	ms := listing(id, m)
-	if len(ms) == 0 || !s.cfg.Version.Enables(schema.FileSums) {
-		return nil
-	}
-	if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
-		return fmt.Errorf("record the sums of media %s: %w", id, err)
-	}
-	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"grapevine/services/content/media/pictures"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 const matroska = "video/x-matroska"
@@ -165,10 +166,8 @@ func storePicture(ctx context.Context, m schema.Medium, p pictures.Picture, vide
 
 // add is the keep that stores a file in the cluster.
 func (s *Service) add(ctx context.Context, m schema.Medium, content io.Reader) (social.Media, error) {
-	f, err := s.cfg.Files.Create(ctx, m.Owner, content, contentSize(m), schema.EncodeMedium(m)...)
-	if err == nil {
-		err = s.list(ctx, f.ID, m)
-	}
+	sums := func(id string) []store.Mutation { return listing(id, m) }
+	f, err := s.cfg.Files.CreateWith(ctx, m.Owner, content, contentSize(m), sums, schema.EncodeMedium(m)...)
 	if err != nil {
 		return social.Media{}, err
 	}

@@ -25,12 +25,23 @@ var ErrTooSlow = errors.New("files: the content took too long to arrive")
 // unless it is kept with Keep; Create fails with ErrTooSlow if reading r takes longer than that.
 // The write that completes the file also sets the given fields of its row.
 func (s *Service) Create(ctx context.Context, owner string, r io.Reader, limit int64, fields ...store.FieldValue) (File, error) {
+	return s.CreateWith(ctx, owner, r, limit, func(string) []store.Mutation { return nil }, fields...)
+}
+
+// CreateWith is like Create. The write that completes the file also has the rows that under returns for its id.
+func (s *Service) CreateWith(
+	ctx context.Context, owner string, r io.Reader, limit int64,
+	under func(id string) []store.Mutation, fields ...store.FieldValue,
+) (File, error) {
 	d, err := s.draft(owner)
 	if err != nil {
 		return File{}, err
 	}
 	fields = append(slices.Clip(fields), schema.Text(schema.FieldOwner, owner))
-	return s.create(ctx, d, r, limit, func(ctx context.Context, f File) error { return d.finish(ctx, f, fields...) })
+	return s.create(ctx, d, r, limit, func(ctx context.Context, f File) error {
+		d.pieces = append(d.pieces, under(f.ID)...) // nothing else uses the draft any more
+		return d.finish(ctx, f, fields...)
+	})
 }
 
 // CreateAs is like Create, for a file whose id is given. Its fields may depend on its size.
