@@ -83,7 +83,7 @@ func (s *Service) putSignUpRule(tx context.Context, who social.Identity, old soc
 	if err = cmp.Or(err, invalid); err == nil && r.Effect == social.EffectNoAccess {
 		err = s.checkNoAccess(tx, by, r)
 	} else if err == nil && r.List == social.BlockedNetworks {
-		err = s.checkNotProxy(r.Value)
+		err = s.checkNotProxy(tx, r.Value)
 	}
 	if err != nil {
 		return r, err

@@ -20,10 +20,22 @@ var localNetworks = []netip.Prefix{
 
 const proxyAdvice = "behind a proxy, the nodes need --trusted-proxies"
 
-// checkNotProxy refuses a network that is local, if the nodes are known to be behind a proxy that they do not trust.
-func (s *Service) checkNotProxy(value string) error {
-	if network, _ := policy.ParseNetwork(value); s.UntrustedProxy && slices.ContainsFunc(localNetworks, network.Overlaps) {
-		return social.InvalidField("value", "may include your proxy, whose address all clients have; %s", proxyAdvice)
+func coversLocal(network netip.Prefix) bool {
+	return slices.ContainsFunc(localNetworks, func(local netip.Prefix) bool {
+		return network.Overlaps(local) && network.Bits() <= local.Bits()
+	})
+}
+
+var errMayBeProxy = social.InvalidField("value",
+	"may include your proxy, whose address all clients have; %s", proxyAdvice)
+
+// checkNotProxy refuses a network that probably has the proxy, if the nodes are known to be behind one that they do not
+// trust.
+func (s *Service) checkNotProxy(ctx context.Context, value string) error {
+	network, _ := policy.ParseNetwork(value)
+	client, _ := policy.ParseNetwork(ratelimit.Client(ctx))
+	if s.UntrustedProxy && (network.Overlaps(client) || coversLocal(network)) {
+		return errMayBeProxy
 	}
 	return nil
 }
@@ -32,12 +44,13 @@ func (s *Service) checkNotProxy(value string) error {
 func (s *Service) checkSparesOthers(ctx context.Context, by staff, value string) error {
 	network, _ := policy.ParseNetwork(value)
 	client, _ := policy.ParseNetwork(ratelimit.Client(ctx))
-	covers := func(local netip.Prefix) bool { return network.Overlaps(local) && network.Bits() <= local.Bits() }
 	switch {
 	case by != operator && network.Overlaps(client):
 		return social.InvalidField("value", "includes your own address, and would lock you out; %s", proxyAdvice)
-	case slices.ContainsFunc(localNetworks, covers):
+	case coversLocal(network):
 		return social.InvalidField("value", "includes local addresses, and could lock everybody out; %s", proxyAdvice)
+	case s.UntrustedProxy && slices.ContainsFunc(localNetworks, network.Overlaps):
+		return errMayBeProxy
 	}
-	return s.checkNotProxy(value)
+	return nil
 }

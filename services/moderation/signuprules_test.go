@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
@@ -77,11 +78,12 @@ func TestARuleThatWouldCoverEverybodyBehindAProxyIsRefused(t *testing.T) {
 	inWorld(t, func(w *world) {
 		isRefused := func(network string, effect social.SignUpEffect) bool {
 			rule := social.NewSignUpRule{Value: network, Effect: effect}
-			_, err := w.AddSignUpRule(w.ctx, operator, social.BlockedNetworks, rule)
+			_, err := w.AddSignUpRule(ratelimit.WithClient(w.ctx, "172.18.0.2"), operator, social.BlockedNetworks, rule)
 			return err != nil && strings.Contains(err.Error(), "--trusted-proxies")
 		}
 		w.wantText("true false", isRefused("127.0.0.1", social.EffectNoAccess), isRefused("10.0.0.1", social.EffectNoAccess))
 		w.UntrustedProxy = true
 		w.wantText("true false", isRefused("172.18.0.2", social.EffectBlock), isRefused("192.0.2.1", social.EffectNoAccess))
+		w.wantText("true false", isRefused("10.0.0.2", social.EffectNoAccess), isRefused("10.0.0.3", social.EffectBlock))
 	})
 }
