@@ -605,6 +605,9 @@ func isFilterEntry(k store.Key) bool { return !isFilterRule(k) }
 
 // exempt has the routes that need no case, by reason.
 var exempt = map[string]each{
+	"it only counts": {
+		`POST /v1/auto-delete/count`,
+	},
 	"it sets one value of the ring view, which merges": {
 		`PATCH /v1/cluster/ring`,
 	},
