@@ -26,16 +26,13 @@ func coversLocal(network netip.Prefix) bool {
 	})
 }
 
-var errMayBeProxy = social.InvalidField("value",
-	"may include your proxy, whose address all clients have; %s", proxyAdvice)
-
 // checkNotProxy refuses a network that probably has the proxy, if the nodes are known to be behind one that they do not
 // trust.
 func (s *Service) checkNotProxy(ctx context.Context, value string) error {
 	network, _ := policy.ParseNetwork(value)
 	client, _ := policy.ParseNetwork(ratelimit.Client(ctx))
 	if s.UntrustedProxy && (network.Overlaps(client) || coversLocal(network)) {
-		return errMayBeProxy
+		return social.InvalidField("value", "may include your proxy, whose address all clients have; %s", proxyAdvice)
 	}
 	return nil
 }
@@ -49,8 +46,6 @@ func (s *Service) checkSparesOthers(ctx context.Context, by staff, value string)
 		return social.InvalidField("value", "includes your own address, and would lock you out; %s", proxyAdvice)
 	case coversLocal(network):
 		return social.InvalidField("value", "includes local addresses, and could lock everybody out; %s", proxyAdvice)
-	case s.UntrustedProxy && slices.ContainsFunc(localNetworks, network.Overlaps):
-		return errMayBeProxy
 	}
-	return nil
+	return s.checkNotProxy(ctx, value)
 }

@@ -84,6 +84,6 @@ func TestARuleThatWouldCoverEverybodyBehindAProxyIsRefused(t *testing.T) {
 		w.wantText("true false", isRefused("127.0.0.1", social.EffectNoAccess), isRefused("10.0.0.1", social.EffectNoAccess))
 		w.UntrustedProxy = true
 		w.wantText("true false", isRefused("172.18.0.2", social.EffectBlock), isRefused("192.0.2.1", social.EffectNoAccess))
-		w.wantText("true false", isRefused("10.0.0.2", social.EffectNoAccess), isRefused("10.0.0.3", social.EffectBlock))
+		w.wantText("true false", isRefused("10.0.0.0/8", social.EffectBlock), isRefused("10.0.0.3", social.EffectBlock))
 	})
 }
