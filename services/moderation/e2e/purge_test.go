@@ -178,7 +178,8 @@ func TestARemovedPostIsDeletedWhenItCanNoLongerBeAppealed(t *testing.T) {
 		w.Succeeds(w.As("bob", 0).Like(w.T.Context(), post))
 		traces := []string{schema.Like(post, "").Sort} // how the keys of its likes and files begin
 		w.Settle()
-		traces = append(traces, testenv.Must(w.As("ada", 0).EachNotification(w.T.Context(), social.PageRequest{})).Items[0].ID)
+		notified := testenv.Must(w.As("ada", 0).EachNotification(w.T.Context(), social.PageRequest{}))
+		traces = append(traces, notified.Items[0].ID)
 		w.Moderate(0, social.NewAction{Action: social.ActRemove, Post: post})
 		w.Settle()
 		for _, name := range []string{"ada", simcluster.Visitor} {
