@@ -191,12 +191,12 @@ func TestALostBatchIsRecoveredWhenTheLeaseEnds(t *testing.T) {
 	})
 }
 
-func TestOnlyOneRequestWaitsForASourceThatHasBecomeSlow(t *testing.T) {
+func TestOnlyOneWriteWaitsForASourceThatHasBecomeSlow(t *testing.T) {
 	withPair(t, func(t *testing.T, p *pair) {
 		waited := func() time.Duration {
 			time.Sleep(2 * LeaseTime)
 			began := time.Now()
-			p.subscriber.Subscribed(brief(), key.Slot)
+			p.subscriber.Subscribed(store.WithRequest(t.Context(), &store.Request{Brief: true, Writes: true}), key.Slot)
 			return time.Since(began)
 		}
 		p.delay.Store(int64(4 * p.Patience()))
@@ -207,6 +207,18 @@ func TestOnlyOneRequestWaitsForASourceThatHasBecomeSlow(t *testing.T) {
 		p.delay.Store(int64(time.Millisecond))
 		if first, second := waited(), waited(); first != 0 || second != time.Millisecond {
 			t.Errorf("after it has recovered, they wait %v and %v", first, second)
+		}
+	})
+}
+
+func TestAReadUsesTheCacheRightAfterALateRenewal(t *testing.T) {
+	withPair(t, func(t *testing.T, p *pair) {
+		for _, delay := range []time.Duration{4 * p.Patience(), time.Millisecond} {
+			time.Sleep(2 * LeaseTime)
+			p.delay.Store(int64(delay))
+			if isCached := p.subscriber.Subscribed(brief(), key.Slot); isCached != (delay < p.Patience()) {
+				t.Errorf("with a renewal that takes %v, the cache is used: %v", delay, isCached)
+			}
 		}
 	})
 }

@@ -262,7 +262,9 @@ func (s *Subscriber) subscribed(ctx context.Context, slot store.Slot) (bool, *re
 		return !lacks && s.leased(from, l, r), nil
 	}
 	next := s.renewalAfter(from, began)
-	if from.wasLate { // so the next one is not worth waiting for, but shows whether the source has recovered
+	// Every write needs a renewal, so a slow source would delay many. A read needs one only after a pause, and would
+	// leave the cache empty if it went to another owner.
+	if from.wasLate && r.Writes {
 		return false, nil
 	}
 	return false, next
