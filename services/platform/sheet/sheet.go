@@ -25,6 +25,8 @@ type Sheet struct {
 	Rows  [][]string
 	Lines []int // the line at which each row starts, counted from 1
 	keyed int   // the number of rows with a key
+	// unclosed is the line of the first row in which a stray quote has swallowed further lines, or 0.
+	unclosed int
 }
 
 // Drop removes the first n rows.
@@ -32,7 +34,7 @@ func (s *Sheet) Drop(n int) { s.Rows, s.Lines = s.Rows[n:], s.Lines[n:] }
 
 // Read returns a file as it is split by each separator that it may have. The split in which the most rows have a
 // key, such as an address, comes first. A JSON array is one column. The error is Invalid for a file that is empty or
-// too large, or is malformed JSON.
+// too large, has a quote that is not closed, or is malformed JSON.
 func Read(r io.Reader, isKey func(cell string) bool) ([]Sheet, error) {
 	file, err := io.ReadAll(io.LimitReader(Normalize(r), MaxBytes+1))
 	if err != nil {
@@ -66,24 +68,41 @@ func Read(r io.Reader, isKey func(cell string) bool) ([]Sheet, error) {
 		all = append(all, s)
 	}
 	slices.SortStableFunc(all, func(a, b Sheet) int { return b.keyed - a.keyed })
+	if line := all[0].unclosed; line > 0 {
+		return nil, social.InvalidField("body", `has a " in line %d that is not closed; close or remove it`, line)
+	}
 	return all, nil
 }
 
 func split(file []byte, separator rune) (s Sheet) {
-	r := csv.NewReader(bytes.NewReader(file))
-	r.Comma, r.LazyQuotes, r.FieldsPerRecord, r.TrimLeadingSpace = separator, true, -1, separator != '\t'
+	r := newReader(file, separator)
+	r.LazyQuotes = true
 	for {
+		begin := r.InputOffset()
 		row, err := r.Read()
 		if err != nil {
 			return s // end of file, or an invalid separator
 		}
+		line, _ := r.FieldPos(0)
+		if s.unclosed == 0 && slices.ContainsFunc(row, hasSeveralLines) {
+			if _, err := newReader(file[begin:r.InputOffset()], separator).Read(); err != nil {
+				s.unclosed = line
+			}
+		}
 		for i, cell := range row {
 			row[i] = tidy(unescape(cell))
 		}
-		line, _ := r.FieldPos(0)
 		s.Rows, s.Lines = append(s.Rows, row), append(s.Lines, line)
 	}
 }
+
+func newReader(file []byte, separator rune) *csv.Reader {
+	r := csv.NewReader(bytes.NewReader(file))
+	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
+	return r
+}
+
+func hasSeveralLines(cell string) bool { return strings.Contains(strings.TrimSpace(cell), "\n") }
 
 func tidy(cell string) string { return norm.NFC.String(strings.Join(strings.Fields(cell), " ")) }
 

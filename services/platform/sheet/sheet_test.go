@@ -2,6 +2,7 @@ package sheet_test
 
 import (
 	"bytes"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -36,6 +37,20 @@ func TestRowsKnowTheirLines(t *testing.T) {
 	all, err := sheet.Read(strings.NewReader("a\n\n\"b\nb\"\nc\n"), isKey)
 	if err != nil || !slices.Equal(all[0].Lines, []int{1, 3, 5}) {
 		t.Errorf("%+v, %v", all, err)
+	}
+}
+
+func TestAStrayQuoteSwallowsNoRows(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]string{
+		"a.example\n\"b.example\nc.example\n":                    "in line 2 that is not closed",
+		"a.example,\"spam\nb.example,spam\n":                     "in line 1 that is not closed",
+		"a.example;x\nb.example;\"x\nc.example;\"y\"\nd.example": "in line 2 that is not closed",
+		"a.example,5\" disks\nb.example,\"spam\n":                "<nil>",
+	} {
+		if _, err := sheet.Read(strings.NewReader(file), isKey); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%q: %v, want %s", file, err, want)
+		}
 	}
 }
 
