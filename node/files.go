@@ -51,7 +51,7 @@ func (n *Node) startFiles() *files.Service {
 	collector := files.NewCollector(files.CollectorConfig{
 		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot,
 		Owners:  n.ownerCount,
-		Changed: n.blocks.Changed, Now: n.clock.Earliest, Logger: n.log,
+		Changed: n.blocks.Changed, Purged: n.blocks.Purged, Now: n.clock.Earliest, Logger: n.log,
 	})
 	uploads := &objects.Expiry{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Log: n.log, Now: n.clock.Earliest}
 	for name, run := range map[string]func(context.Context){

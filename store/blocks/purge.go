@@ -20,7 +20,12 @@ func (s *Store) Purge(ids map[store.BlockID]bool) (err error) {
 	return err
 }
 
-func (s *Store) isPurged(id store.BlockID) bool {
-	ids := s.purged.Load()
-	return ids != nil && (*ids)[id]
+// Purged returns the argument of the last call of Purge, which must not be modified.
+func (s *Store) Purged() map[store.BlockID]bool {
+	if ids := s.purged.Load(); ids != nil {
+		return *ids
+	}
+	return nil
 }
+
+func (s *Store) isPurged(id store.BlockID) bool { return s.Purged()[id] }

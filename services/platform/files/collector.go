@@ -38,15 +38,19 @@ type CollectorConfig struct {
 	Owners func(store.Slot) int
 	// Changed is called with the blocks whose uses have changed.
 	Changed func(ctx context.Context, ids []store.BlockID) error
-	Now     func() time.Time // nil means time.Now
-	Logger  *slog.Logger     // nil means none
+	// Purged returns the blocks that this node knows to be purged. The set only grows.
+	Purged func() map[store.BlockID]bool
+	Now    func() time.Time // nil means time.Now
+	Logger *slog.Logger     // nil means none
 }
 
 // Collector notifies a node's block store of changes in which blocks are used, and removes
-// unreferenced files.
+// unreferenced files and those with a purged block.
 type Collector struct {
 	cfg   CollectorConfig
 	swept time.Time
+	// cleared has the purged blocks whose files were removed since their uses last changed.
+	cleared map[store.BlockID]bool
 }
 
 // NewCollector returns a Collector, which does nothing until Run is called.
@@ -57,7 +61,7 @@ func NewCollector(cfg CollectorConfig) *Collector {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Collector{cfg: cfg}
+	return &Collector{cfg: cfg, cleared: map[store.BlockID]bool{}}
 }
 
 // Run works until ctx ends.
@@ -65,7 +69,8 @@ func (k *Collector) Run(ctx context.Context) {
 	logtail.New(logtail.Config{
 		Log: k.cfg.Log, Consumer: consumer, Name: "file cleanup", Logger: k.cfg.Logger,
 		Families: []store.Family{schema.FamilyBlockUse},
-		Chunk:    readChunk, Take: k.process, Periodic: k.sweep,
+		Chunk:    readChunk, Take: k.process,
+		Periodic: func(ctx context.Context) error { return errors.Join(k.removePurged(ctx), k.sweep(ctx)) },
 	}).Run(ctx)
 }
 
@@ -80,6 +85,7 @@ func (k *Collector) process(ctx context.Context, changes []store.Change) error {
 			}
 			if id, err := usedBlock(key); err == nil && !seen[id] {
 				ids, seen[id] = append(ids, id), true
+				delete(k.cleared, id)
 			}
 		}
 	}
@@ -108,6 +114,29 @@ func Used(held func(store.IndexRange) ([]store.Entry, error), from store.BlockID
 		}
 	}
 	return used, len(entries) == limit, nil
+}
+
+// removePurged removes the files that a purge has not found, because they were uploaded on the other side of a split.
+func (k *Collector) removePurged(ctx context.Context) error {
+	purged := k.cfg.Purged()
+	if len(k.cleared) == len(purged) {
+		return nil
+	}
+	for block := range purged {
+		if k.cleared[block] {
+			continue
+		}
+		ids, err := Using(k.cfg.Held, block) // removing these changes the uses, and so leads to any others
+		for i := 0; i < len(ids) && err == nil; i++ {
+			err = k.write(ctx, Remove(ids[i]))
+		}
+		if err == nil {
+			k.cleared[block] = true
+		} else if !errors.Is(err, store.ErrUnavailable) {
+			return fmt.Errorf("remove the files with a purged block: %w", err)
+		}
+	}
+	return nil
 }
 
 // sweep removes expired files, at most once per sweepEvery.

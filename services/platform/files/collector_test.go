@@ -32,7 +32,8 @@ func inBubble(t *testing.T, test func(*collectorFixture)) {
 		k.Service = files.New(files.Config{Rows: rows, Blocks: kb})
 		collector := files.NewCollector(files.CollectorConfig{
 			Log: rows, Rows: rows, Owners: func(store.Slot) int { return 3 },
-			Leads: func(store.Slot) bool { return true },
+			Leads:  func(store.Slot) bool { return true },
+			Purged: func() map[store.BlockID]bool { return nil },
 			Held: func(r store.IndexRange) ([]store.Entry, error) {
 				entries, _, err := rows.ScanIndex(t.Context(), r)
 				return entries, err
