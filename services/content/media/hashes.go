@@ -121,17 +121,19 @@ func (s *Service) Hashes(ctx context.Context, thorough bool, ids ...string) (sch
 		}
 		if isConverted(m) {
 			converted, err := s.Hashes(ctx, false, m.Conversion)
-			if each = append(each, converted); err != nil {
-				return converted, err
+			if err != nil {
+				return schema.FileHashes{}, err
 			}
+			each = append(each, converted)
 		}
 		if thorough && m.Source != "" {
 			m = s.withCachedHashes(ctx, m)
 		}
 		h, err := s.hashesOfFile(ctx, id, m)
-		if each = append(each, h); err != nil {
-			return h, err
+		if err != nil {
+			return schema.FileHashes{}, err
 		}
+		each = append(each, h)
 	}
 	return schema.Union(each...), nil
 }

@@ -31,9 +31,18 @@ var errPurged = social.InvalidField("file", "is not allowed in this community")
 // purges is a node's copy of the rows of schema.Purged.
 type purges struct {
 	version string
-	// names is true for those of earlier releases, which did not look for every copy, and hid it by its hashes.
-	names map[string]bool
+	names   map[string]purgeKind
 }
+
+// purgeKind is the value of such a row.
+type purgeKind string
+
+const (
+	// byHashes is a purge of an earlier release, which left some copies, and relies on their hashes to hide them.
+	byHashes purgeKind = ""
+	// byPlan is a purge that has listed all files which it covers.
+	byPlan purgeKind = "\x01"
+)
 
 func (s *Service) isPurged(names ...string) bool {
 	known := s.purges.Load()
@@ -50,9 +59,11 @@ func (s *Service) isPurgedCopy(name string, m schema.Medium) bool {
 
 // isPurgedFile reports whether a file must not be served although it has a row.
 func (s *Service) isPurgedFile(id string, m schema.Medium) bool {
-	known := s.purges.Load()
-	hides := func(hash string) bool { return known.names[hash] }
-	return known != nil && (s.isPurged(id) || slices.ContainsFunc(strings.Fields(m.Hashes), hides))
+	return s.isPurged(id) || slices.ContainsFunc(strings.Fields(m.Hashes), s.hidesCopies)
+}
+
+func (s *Service) hidesCopies(hash string) bool {
+	return s.isPurged(hash) && s.purges.Load().names[hash] == byHashes
 }
 
 // Purged returns the function that reports whether any of some hashes is purged. It first looks for new purges.
@@ -82,10 +93,10 @@ func (s *Service) screened(r io.Reader, add keep) (io.Reader, keep) {
 // Purge destroys the result of FindCopies on all nodes for good.
 func (s *Service) Purge(ctx context.Context, h schema.FileHashes) error {
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(h.Blocks, h.Sums, h.Files, h.Cached))))
-	for names := range slices.Chunk(all, purgeRows) {
+	for names := range slices.Chunk(slices.DeleteFunc(all, s.hidesCopies), purgeRows) { // those must go on hiding them
 		ms := []store.Mutation{{Key: schema.LastPurge(), Op: store.Put}}
 		for _, name := range names {
-			ms = append(ms, store.Mutation{Key: schema.Purged(name), Op: store.Put, Value: []byte{1}})
+			ms = append(ms, store.Mutation{Key: schema.Purged(name), Op: store.Put, Value: []byte(byPlan)})
 		}
 		if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 			return fmt.Errorf("record a purge: %w", err)
@@ -106,7 +117,7 @@ func (s *Service) readPurges(ctx context.Context) error {
 	if err != nil || !last[0].Exists() || known != nil && known.version == fmt.Sprint(last[0].Births) {
 		return err
 	}
-	next := &purges{fmt.Sprint(last[0].Births), map[string]bool{}}
+	next := &purges{fmt.Sprint(last[0].Births), map[string]purgeKind{}}
 	if known != nil {
 		maps.Copy(next.names, known.names)
 	}
@@ -118,7 +129,7 @@ func (s *Service) readPurges(ctx context.Context) error {
 		}
 		for _, e := range page {
 			last, _ := e.Row.Last()
-			next.names[schema.Other(e.Key)], r.After = len(last.Value) == 0, e.Key.Sort
+			next.names[schema.Other(e.Key)], r.After = purgeKind(last.Value), e.Key.Sort
 		}
 		more = len(page) == r.Limit
 	}
