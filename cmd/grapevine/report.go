@@ -136,7 +136,8 @@ silence and suspend also resolve all other users' reports about the account, and
 
 func (v *resolveVerb) Run(c *console) error {
 	n := social.NewAction{Action: v.Action, Report: v.ID, Reason: v.Reason, EndsAt: v.end(), Item: social.Item{Profile: v.Profile}}
-	if n.Confirm = v.Confirm; v.Assignee != "" {
+	n.Confirm = v.Confirm
+	if v.Assignee != "" {
 		n.Assignee = accountRef(v.Assignee)
 	}
 	if !strings.Contains(v.ID, ",") {

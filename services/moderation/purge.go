@@ -200,9 +200,10 @@ func (s *Service) shownFiles(ctx context.Context, who social.Identity, m target)
 		f.addReport(m.report)
 		for _, id := range m.selected {
 			c, err := s.reportWithCopies(ctx, who, id)
-			if f.addReport(c); err != nil {
+			if err != nil {
 				return f, err
 			}
+			f.addReport(c)
 		}
 		if m.report.State == social.ReportOpen || len(m.report.files.Files) > 0 {
 			return f, nil

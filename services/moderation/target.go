@@ -76,7 +76,8 @@ func (m target) isToldOf(act social.Act) bool {
 
 // find loads the target of an action.
 func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAction) (m target, err error) {
-	if m.onlyFile = n.Media; n.Report != "" {
+	m.onlyFile = n.Media
+	if n.Report != "" {
 		if m.report, err = s.reportWithCopies(ctx, who, n.Report); err != nil {
 			return m, err
 		}

@@ -106,15 +106,12 @@ func (s Service) load(ctx context.Context, user string, k kind, entries []store.
 		return nil, fmt.Errorf("read the %s of %s: %w", schema.KindOf(k.family).Name, user, err)
 	}
 	for i, key := range keys {
-		if !rows[i].Exists() || k.name == social.AccessEmail && !schema.IsSet(rows[i], schema.FieldEmail) {
+		if !k.isListed(rows[i]) {
 			continue
 		}
 		a, err := k.describe(key, rows[i])
 		if err != nil {
 			return nil, err
-		}
-		if k.name == social.AccessAutoDelete && a.Name == "0" { // it is turned off, and keeps only the exceptions
-			continue
 		}
 		a.ID, a.Kind, a.Enabled = k.id(key), k.name, k.isEnabled(rows[i], rows[len(keys)])
 		items = append(items, a)

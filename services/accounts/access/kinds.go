@@ -44,6 +44,18 @@ func (k kind) list(user string) store.Range {
 	return store.Range{Slot: schema.User(user).Slot, Family: k.family, Prefix: user}
 }
 
+// isListed reports whether a row stands for any access. A rule that is turned off still has its exceptions.
+func (k kind) isListed(row crdt.Row) bool {
+	switch k.name {
+	case social.AccessEmail:
+		return row.Exists() && schema.IsSet(row, schema.FieldEmail)
+	case social.AccessAutoDelete:
+		rule, _ := schema.DecodeDocument[social.AutoDelete](row) // a missing or malformed one deletes nothing
+		return rule.Days > 0
+	}
+	return row.Exists()
+}
+
 func (k kind) isEnabled(row, credential crdt.Row) bool {
 	if k.family == schema.FamilyAutoDelete {
 		return schema.IsAutoDeleteEnabled(row, credential)

@@ -16,7 +16,7 @@ import (
 // is a block between them and its author. A detached reply and those below it form a thread of their own. The first author's
 // own posts are never detached. This is decided when a thread is read, so it covers late replies and ends with the block.
 
-// detachment says whether a reply is detached, as the zero value is.
+// detachment is the decision on a reply. The zero value, for one that cannot be read, keeps it out of the thread.
 type detachment struct {
 	isAttached bool
 	hiddenBy   string

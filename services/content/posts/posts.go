@@ -96,7 +96,8 @@ func New(cfg Config) *Service {
 	}
 	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	s.autoDeletions = rate.NewLimiter(rate.Every(time.Minute/deletionsOfNode), deletionsOfNode)
-	if s.alertAutoDelete, s.steady = cfg.AlertAutoDelete, cfg.Steady; s.steady == nil {
+	s.alertAutoDelete, s.steady = cfg.AlertAutoDelete, cfg.Steady
+	if s.steady == nil {
 		s.steady = func() bool { return true }
 	}
 	s.watermarks, s.partitionOf = cfg.Watermarks, cfg.PartitionOf

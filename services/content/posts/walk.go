@@ -106,8 +106,8 @@ func (w *walk) wanted(ctx context.Context, parent string, ids []string) (seen []
 	return seen, passable, nil
 }
 
-// skipDetached makes the detached replies to a post count as absent, except for the viewer who has hidden them. So does
-// it with those of which it cannot tell.
+// skipDetached makes the replies to a post count as absent if they are detached or their hosts are unreachable. The
+// viewer who has hidden a reply still sees it.
 func (w *walk) skipDetached(ctx context.Context, parent string, ids []string, replies []resolved) error {
 	found, err := paging.Reachable(ctx, ids, func(ctx context.Context, ids []string) ([]detachment, error) {
 		views, err := w.load(ctx, append([]string{parent}, ids...))
