@@ -196,6 +196,29 @@ func TestALikeOfAPostFromTheOtherSideOfASplitCountsOnceItHeals(t *testing.T) {
 	})
 }
 
+func TestALikeFromASuspendedDomainKeepsAPostFromAutomaticDeletion(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ctx, ada, zoe := m.T.Context(), m.SignUp(0, "ada"), m.remote("near.example")
+		m.Tokens["ada"] = ada.Session.Token
+		liked, ignored := m.Post(0, ada, "liked"), m.Post(0, ada, "ignored")
+		m.deliver(zoe, zoe.Activity("Like", m.note(liked)), 1)
+		m.idle()
+		m.SkipTime(48 * time.Hour)
+		m.Succeeds(m.Operator().SetDomainRule(ctx, "near.example", social.NewDomainRule{Action: social.DomainSuspend}))
+		m.idle()
+		m.Counts(1, nil, liked, social.PostCounts{})
+
+		m.Succeeds(m.As("ada", 0).SetAutoDelete(ctx, social.AutoDelete{Days: 1, KeepLikes: 1}))
+		time.Sleep(4 * time.Minute)
+		m.Refused(404, "")(m.As("ada", 1).GetPost(ctx, ignored))
+		m.Succeeds(m.Operator().RemoveDomainRule(ctx, "near.example"))
+		m.idle()
+		m.Counts(1, nil, liked, social.PostCounts{Likes: 1})
+	})
+}
+
 func TestANodeThatMissedTheStartOfFederationAsksSendersToRetry(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
