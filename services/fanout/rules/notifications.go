@@ -91,7 +91,7 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 		err = d.hook(ctx, user, string(stored.Kind), id)
 	}
 	if err == nil && cause.At >= rows[1].Time() { // not restored
-		err = d.push(ctx, user, stored.Kind, id)
+		err = d.push(ctx, user, stored, id)
 	}
 	if err == nil && triggersTrim(id) {
 		d.inboxes[user] = true

@@ -106,7 +106,7 @@ func (d *derivation) notificationTime(id string, listed crdt.Row, links schema.L
 	if _, imported := post.Field(schema.FieldImported); imported {
 		return 0, err
 	}
-	return first.Time, err
+	return schema.WrittenAt(listed, post), err
 }
 
 // withdraw removes the rows derived from a post, and other users' like, repost and reply rows under

@@ -3,6 +3,7 @@ package rules
 import (
 	"context"
 	"slices"
+	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -11,9 +12,9 @@ import (
 
 // push adds a job for each of a user's push subscriptions that wants a notification. Subscriptions
 // and jobs are in the notification's slot, so this costs one local read and no extra write.
-func (d *derivation) push(ctx context.Context, user string, kind social.NotificationKind, notification string) error {
+func (d *derivation) push(ctx context.Context, user string, stored schema.StoredNotification, notification string) error {
 	subscriptions, err := d.rows.Scan(d.reads, schema.Pushes(user))
-	if err != nil {
+	if err != nil || len(subscriptions) == 0 || d.returnsWithPost(stored, social.TimeOf(notification)) {
 		return err
 	}
 	queue := schema.Queue(user, social.PushQueue)
@@ -22,7 +23,7 @@ func (d *derivation) push(ctx context.Context, user string, kind social.Notifica
 		if err != nil {
 			return err
 		}
-		if !s.Wants(kind) || s.Policy == social.PushNone || social.TimeOf(notification).Before(social.TimeOf(s.ID)) {
+		if !s.Wants(stored.Kind) || s.Policy == social.PushNone || social.TimeOf(notification).Before(social.TimeOf(s.ID)) {
 			continue
 		}
 		job := schema.NewPushJob(user, schema.PushPayload{Token: schema.Other(e.Key), Notification: notification})
@@ -41,6 +42,17 @@ func (d *derivation) push(ctx context.Context, user string, kind social.Notifica
 		}
 	}
 	return nil
+}
+
+// returnsWithPost reports whether a notification is from before its post was hidden, and so was pushed then. It reports
+// false if the post is unreachable.
+func (d *derivation) returnsWithPost(stored schema.StoredNotification, at time.Time) bool {
+	if stored.Post == "" || d.now().Sub(at) <= lateAge {
+		return false
+	}
+	post, _ := d.get(schema.Post(stored.Post))
+	shown, wasHidden := post.Field(schema.FieldFirstWritten)
+	return wasHidden && at.Before(shown.Time.Time())
 }
 
 // revoked removes the push subscription of a token that was revoked.

@@ -54,24 +54,22 @@ func (d *derivation) posted(ctx context.Context, author, id string, listed crdt.
 		isReplyToOther || d.isHistory(made.Time.Time()) {
 		return err
 	}
+	post, err := d.get(schema.Post(id))
+	if err != nil || schema.IsSet(post, schema.FieldImported) || schema.IsSet(post, schema.FieldRepostOf) {
+		return err
+	}
+	at := schema.WrittenAt(listed, post)
 	var keys []store.Key
 	for _, e := range subscribers {
 		since, err := schema.DecodeCause(e.Row)
 		if err != nil {
 			return err
 		}
-		if since.At <= made.Time {
+		if since.At <= at {
 			keys = append(keys, schema.Posted(schema.Other(e.Key), id))
 		}
 	}
-	if len(keys) == 0 {
-		return nil
-	}
-	post, err := d.get(schema.Post(id))
-	if err != nil || schema.IsSet(post, schema.FieldImported) || schema.IsSet(post, schema.FieldRepostOf) {
-		return err
-	}
-	return d.putCause(ctx, schema.Cause{At: made.Time, By: author}, keys...)
+	return d.putCause(ctx, schema.Cause{At: at, By: author}, keys...)
 }
 
 // postedArrived removes a Posted row that arrived after its subscription had ended, and sometimes the

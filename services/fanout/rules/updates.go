@@ -66,7 +66,7 @@ func (d *derivation) deadline(ctx context.Context, author, id string, row crdt.R
 		return err
 	}
 	restored, err := d.restoredAt(key.Slot)
-	if err != nil || at == 0 || at < restored {
+	if made, _ := row.First(); err != nil || at == 0 || made.Time < restored {
 		return err
 	}
 	return d.add(ctx, present(key, true))

@@ -2,17 +2,26 @@ package e2e_test
 
 import (
 	"bytes"
+	"context"
+	"crypto/ecdh"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"image"
 	"image/png"
 	"io"
 	"math/rand/v2"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"grapevine/node"
 	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
@@ -232,5 +241,69 @@ func TestAReportStaysOpenUntilItsOwnFilesArePurged(t *testing.T) {
 		w.Moderate(0, social.NewAction{Action: social.ActPurge, Post: post, Media: social.MediaOf(first.Media[0])})
 		open := waitingReports(w, 1)
 		w.Equal("1 "+second.ID+" 200 no-store", len(open), open[0].ID, cacheControl(w, "mia", 2, second.Media[0]))
+	})
+}
+
+func TestACopyFromTheOtherSideOfASplitIsDeletedAfterTheHeal(t *testing.T) {
+	for name, sides := range map[string][2]int{"the moderator is cut off": {0, 1}, "the member is": {1, 0}} {
+		t.Run(name, func(t *testing.T) {
+			simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+				ctx, here, there := w.T.Context(), sides[0], sides[1]
+				post, _ := postPicture(w, "ada", noise(1, 1200))
+				heal := w.Split()
+				late := testenv.Must(w.As("bob", there).Upload(ctx, noise(1, 1200), ""))
+				w.Moderate(here, social.NewAction{Action: social.ActPurge, Post: post})
+				heal()
+				w.Equal("0", blocksOnAllDisks(w))
+				w.Refused(404, "")(w.As("bob", there).Media(ctx, late.ID))
+			})
+		})
+	}
+}
+
+// pushService counts the messages that it accepts.
+type pushService struct{ messages atomic.Int32 }
+
+func (p *pushService) Send(context.Context, delivery.Request) (delivery.Reply, error) {
+	p.messages.Add(1)
+	return delivery.Reply{Status: http.StatusCreated}, nil
+}
+
+func TestAGrantedAppealPutsNotificationsBackWithoutPushingThem(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, pushed := simcluster.Sharded.Open(t, simcluster.LAN, nil), new(pushService)
+		s.Configure = func(_ *config.Config, deps *node.Deps) { deps.Webhooks = pushed }
+		s.RunTest(func(w *simcluster.Simulation) {
+			w.Join("mia", "ada", "bob")
+			ctx, bob := t.Context(), &simcluster.Account{}
+			w.Succeeds(w.Operator().SetRole(ctx, "@mia", social.RoleModerator))
+			bob.Session.Token = w.Tokens["bob"]
+			key := testenv.Must(ecdh.P256().GenerateKey(nil)).PublicKey().Bytes()
+			w.Expect(200, 0, bob, "POST", "/api/v1/push/subscription", map[string]any{
+				"subscription": map[string]any{"endpoint": "https://push.example/device", "keys": map[string]string{
+					"p256dh": base64.RawURLEncoding.EncodeToString(key), "auth": strings.Repeat("A", 22),
+				}},
+				"data": map[string]any{"alerts": map[string]bool{"mention": true}},
+			}, nil)
+			w.Settle()
+			post := w.PostText("ada", 0, "hello @bob")
+			notified := func() (ids []string) {
+				w.Settle()
+				for _, n := range testenv.Must(w.As("bob", 1).EachNotification(ctx, social.PageRequest{})).Items {
+					ids = append(ids, n.ID)
+				}
+				return ids
+			}
+			before := notified()
+			w.Equal("1 1", len(before), pushed.messages.Load())
+
+			for range 2 {
+				removal := w.Moderate(0, social.NewAction{Action: social.ActRemove, Post: post})
+				w.Equal("[]", notified())
+				grantAppeal(w, removal)
+				w.Equal(fmt.Sprint(before, 1), notified(), pushed.messages.Load())
+			}
+		})
 	})
 }

@@ -47,6 +47,9 @@ var (
 	FieldMissingParent = field(Field{Number: 102, Name: "missing parent"}, FamilyPost, FamilyAuthorPost) // it arrived as a reply without its parent
 	FieldRestoredBy    = field(Field{Number: 121, Name: "restored by"}, FamilyPost)                      // the restore of its account that brought it back
 
+	// When a post that was hidden was first written: see WrittenAt.
+	FieldFirstWritten = field(Field{Number: 122, Name: "first written at", Feature: WholeCases}, FamilyPost)
+
 	// Its fields list what is derived from the post, because the row outlives the post.
 	FamilyAuthorPost = family(Kind{Number: 7, Name: "posts of the author", Key: Parts{userID("user"), postID("post")},
 		Origin: from(FamilyPost), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published,

@@ -1,7 +1,10 @@
 package schema
 
 import (
+	"encoding/binary"
+
 	"grapevine/crdt"
+	"grapevine/crdt/hlc"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -32,10 +35,21 @@ func Hide(author, post, action string, row crdt.Row) ([]store.Mutation, error) {
 			h.Fields[f.ID] = current.Value
 		}
 	}
+	h.Fields[FieldFirstWritten] = binary.BigEndian.AppendUint64(nil, uint64(WrittenAt(row, row)))
 	return []store.Mutation{
 		{Key: HiddenPost(post), Op: store.Put, Value: Document(h)},
 		{Key: CaseEntry(author, action, post), Op: store.Put, Value: Document(Case{})},
 	}, err
+}
+
+// WrittenAt returns when a row was first written that was created together with a post, or is the post's own. Showing a
+// hidden post again does not change that.
+func WrittenAt(row, post crdt.Row) hlc.Timestamp {
+	if f, _ := post.Field(FieldFirstWritten); len(f.Value) == 8 {
+		return hlc.Timestamp(binary.BigEndian.Uint64(f.Value))
+	}
+	first, _ := row.First()
+	return first.Time
 }
 
 // Post decodes the post, given its ID.
