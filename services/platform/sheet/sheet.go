@@ -59,7 +59,7 @@ func Read(r io.Reader, isKey func(cell string) bool) ([]Sheet, error) {
 	}
 	var all []Sheet
 	for _, separator := range separators {
-		s := split(file, separator)
+		s := split(file, separator, isKey)
 		for _, row := range s.Rows {
 			if slices.ContainsFunc(row, isKey) {
 				s.keyed++
@@ -69,12 +69,13 @@ func Read(r io.Reader, isKey func(cell string) bool) ([]Sheet, error) {
 	}
 	slices.SortStableFunc(all, func(a, b Sheet) int { return b.keyed - a.keyed })
 	if line := all[0].unclosed; line > 0 {
-		return nil, social.InvalidField("body", `has a " in line %d that is not closed; close or remove it`, line)
+		return nil, social.InvalidField("body",
+			`has a " in line %d that is not closed, so the next rows would be lost; close or remove it`, line)
 	}
 	return all, nil
 }
 
-func split(file []byte, separator rune) (s Sheet) {
+func split(file []byte, separator rune, isKey func(cell string) bool) (s Sheet) {
 	r := newReader(file, separator)
 	r.LazyQuotes = true
 	for {
@@ -84,16 +85,29 @@ func split(file []byte, separator rune) (s Sheet) {
 			return s // end of file, or an invalid separator
 		}
 		line, _ := r.FieldPos(0)
-		if s.unclosed == 0 && slices.ContainsFunc(row, hasSeveralLines) {
-			if _, err := newReader(file[begin:r.InputOffset()], separator).Read(); err != nil {
-				s.unclosed = line
-			}
+		text := file[begin:r.InputOffset()]
+		if s.unclosed == 0 && slices.ContainsFunc(row, hasSeveralLines) && swallowsRows(text, separator, isKey) {
+			s.unclosed = line
 		}
 		for i, cell := range row {
 			row[i] = tidy(unescape(cell))
 		}
 		s.Rows, s.Lines = append(s.Rows, row), append(s.Lines, line)
 	}
+}
+
+// swallowsRows reports whether a row of several lines is malformed, or has a line that looks like a row of its own.
+func swallowsRows(text []byte, separator rune, isKey func(cell string) bool) bool {
+	row, err := newReader(text, separator).Read()
+	if err != nil {
+		return true
+	}
+	column := max(slices.IndexFunc(row, isKey), 0)
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	return slices.ContainsFunc(lines[1:], func(line string) bool {
+		cells := strings.Split(line, string(separator))
+		return len(cells) == len(row) && isKey(strings.Trim(cells[column], ` "`))
+	})
 }
 
 func newReader(file []byte, separator rune) *csv.Reader {
