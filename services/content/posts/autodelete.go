@@ -30,7 +30,7 @@ const (
 func (s *Service) AutoDelete(ctx context.Context, who social.Identity) (social.AutoDelete, error) {
 	d, isEnabled, err := s.readAutoDelete(ctx, who.User)
 	if !isEnabled {
-		d = social.AutoDelete{}
+		d.Days = 0
 	}
 	return d, err
 }
