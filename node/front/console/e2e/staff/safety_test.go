@@ -71,6 +71,12 @@ func removingAndPurging(s *browsertest.Fixture, mia, ada, bob *browsertest.Accou
 	p.Shows(".purge-plan", "Also destroy")
 	p.CheckLayout("purge-plan")
 	p.Click(".purge-plan [type=checkbox]")
+	ada.PostPicture("And another", nil)
+	p.Send("dialog", "reason", "Illegal")
+	p.Shows("dialog", "The files have changed")
+	p.Until(`!document.querySelector('.purge-plan [type=checkbox]').checked`)
+	p.CheckLayout("purge-plan-outdated")
+	p.Click(".purge-plan [type=checkbox]")
 	p.Send("dialog", "reason", "Illegal")
 	p.Shows("dialog", "may still hold them")
 }

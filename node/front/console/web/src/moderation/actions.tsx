@@ -1,5 +1,6 @@
 // The dialogs in which moderators act. Each names the accounts, and says how many reports it resolves.
 
+import { signal } from '@preact/signals';
 import { api } from '../core/api';
 import { newKey } from '../core/http';
 import { plural, t, tc } from '../core/i18n';
@@ -122,7 +123,7 @@ function outcomeOf(act: Act, count: number) {
 export async function askToAct(action: Act, target: Target) {
   const resolved = await resolvedBy(action, target);
   const subjects = 'user' in target ? [{ ...target, user: target.user.id }] : target.reports.map((r) => ({ report: r.id }));
-  const plans = action === 'purge' && (await loadPlans(subjects));
+  const plans = action === 'purge' && signal(await loadPlans(subjects));
   const key = newKey();
   const about = 'user' in target ? [target.user.id, contentOf(target)] : target.reports.map((r) => r.id).slice(0, 3);
   const effect = effectOf(action, target);

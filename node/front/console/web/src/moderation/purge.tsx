@@ -1,5 +1,6 @@
 // What a purge would destroy, and sending it so that it destroys nothing else.
 
+import type { Signal } from '@preact/signals';
 import { api } from '../core/api';
 import { Problem } from '../core/http';
 import { plural, t } from '../core/i18n';
@@ -58,8 +59,9 @@ const UseItem = ({ use: { kind, user, username = '', post } }: { use: Use }) => 
   </li>
 );
 
-export function PurgePlans({ plans: all }: { plans: Plan[] }) {
-  const plans = distinct(all);
+export function PurgePlans({ plans: all }: { plans: Signal<Plan[]> }) {
+  const plans = distinct(all.value);
+  const checkbox = `others-${plans.map((plan) => plan.confirm).join('')}`; // so that a new plan is confirmed anew
   const sum = (of: (plan: Plan) => number) => plans.reduce((total, plan) => total + of(plan), 0);
   const others = sum((plan) => plan.other_files);
   return (
@@ -78,7 +80,8 @@ export function PurgePlans({ plans: all }: { plans: Plan[] }) {
             {plans.flatMap((plan) => plan.others.map((use, i) => <UseItem key={`${plan.confirm} ${i}`} use={use} />))}
           </ul>
           <Check
-            name={`others-${plans.map((plan) => plan.confirm).join('')}`}
+            key={checkbox}
+            name={checkbox}
             label={plural(others, 'Also destroy {count} file of others', 'Also destroy {count} files of others')}
             required
           />
@@ -88,8 +91,19 @@ export function PurgePlans({ plans: all }: { plans: Plan[] }) {
   );
 }
 
+/** If the plans are outdated, it replaces them and fails. */
+export async function purge(plans: Signal<Plan[]>, reports: Report[], reason: string | undefined, key: string) {
+  try {
+    await send(plans.value, reports, reason, key);
+  } catch (error) {
+    if (!(error instanceof Problem) || error.field !== 'confirm') throw error;
+    plans.value = await loadPlans(plans.value.map((plan) => plan.subject));
+    throw new Problem(error.status, { detail: t('The files have changed. Check them again.') });
+  }
+}
+
 /** A plan that needs confirming takes a request of its own. The remaining reports go together. */
-export async function purge(plans: Plan[], reports: Report[], reason: string | undefined, key: string) {
+async function send(plans: Plan[], reports: Report[], reason: string | undefined, key: string) {
   const order = { action: 'purge', reason } as const;
   const confirmed = distinct(plans).filter((plan) => plan.other_files > 0 || reports.length === 0);
   const deeds: Deed[] = [];
