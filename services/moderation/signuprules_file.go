@@ -1,6 +1,7 @@
 package moderation
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/netip"
@@ -53,7 +54,8 @@ func readRuleFile(list social.SignUpList, file io.Reader) (*ruleFile, error) {
 	}
 	isNamed := f.findHeader()
 	for i, row := range f.Rows {
-		if isComment(row) {
+		mayBeMeant := isNamed && len(row) == len(f.header) && f.isEntry(sheet.Cell(row, f.column))
+		if isComment(row) && !mayBeMeant {
 			f.Rows[i] = nil
 		}
 	}
@@ -179,7 +181,7 @@ func (f *ruleFile) valuesOf(entry string) ([]string, error) {
 func (f *ruleFile) values(check func(value string) error, done *social.ImportedSignUpRules) (all []string, _ error) {
 	done.Failed, done.SkippedColumns = []social.FailedRow{}, f.skippedColumns()
 	for i, row := range f.Rows {
-		if isComment(row) {
+		if row == nil {
 			continue
 		}
 		entry := sheet.Cell(row, f.column)
@@ -187,6 +189,9 @@ func (f *ruleFile) values(check func(value string) error, done *social.ImportedS
 			entry += "-" + sheet.Cell(row, f.rangeEnd)
 		}
 		values, err := f.valuesOf(entry)
+		if isComment(row) {
+			err = errors.New("is in a row that begins like a comment; change its first character to import it")
+		}
 		for i := 0; i < len(values) && err == nil; i++ {
 			err = check(values[i])
 		}

@@ -47,6 +47,7 @@ func TestAListIsReadAsItWasMeantOrTheDoubtIsNamed(t *testing.T) {
 				"domain,mx|spam.example,mx.example|bad domain,big.example": "spam.example (line 3) (not mx)",
 				"#mx,#domain|mx.example,spam.example":                      "spam.example (not #mx)",
 				"a.example,b.example|c.example,d.example":                  inDoubt,
+				"note,domain|#spam wave,a.example|ok,b.example":            "b.example (line 2) (not note)",
 				"a.example;b.example|c.example":                            inDoubt,
 				"a.example,bad domain,b.example":                           "a.example b.example (line 1)",
 				"a.example # like b.example, c.example|d.example":          "a.example d.example",
