@@ -1,7 +1,6 @@
 package moderation
 
 import (
-	"cmp"
 	"context"
 
 	"grapevine/services/content/posts"
@@ -42,7 +41,8 @@ func (s *Service) hiddenBy(ctx context.Context, a social.Action) (none schema.Hi
 	return schema.DecodeDocument[schema.Hidden](row)
 }
 
-// unhiding returns the mutations that show a post again as it was.
+// unhiding returns the mutations that show a post again as it was. Like any other post, it may have lost a
+// file to a purge meanwhile.
 func (s *Service) unhiding(ctx context.Context, a social.Action, hidden schema.Hidden) ([]store.Mutation, error) {
 	p, err := hidden.Post(a.Post)
 	if err != nil {
@@ -52,11 +52,6 @@ func (s *Service) unhiding(ctx context.Context, a social.Action, hidden schema.H
 		parent, err := s.Posts.Inspect(ctx, p.ReplyTo)
 		if p.ReplyToAuthor = parent.Author; unlessMissing(err) != nil {
 			return nil, err
-		}
-	}
-	for _, m := range p.Media {
-		if _, err := s.first(ctx, schema.File(m.ID)); err != nil {
-			return nil, cmp.Or(unlessMissing(err), error(errFileIsGone))
 		}
 	}
 	return posts.Unhiding(p, hidden, a.ID), nil

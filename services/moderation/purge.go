@@ -73,7 +73,7 @@ func (s *Service) planPurge(ctx context.Context, who social.Identity, m target) 
 	}
 	shown, err := s.shownFiles(ctx, who, m)
 	if err == nil && m.onlyFile != "" {
-		err = shown.keepOnly(m.onlyFile)
+		err = s.keepOnly(ctx, &shown, m.onlyFile)
 	}
 	if err != nil {
 		return plan, err
@@ -89,7 +89,7 @@ func (s *Service) planPurge(ctx context.Context, who social.Identity, m target) 
 	if plan.hashes, uses, err = s.Media.FindCopies(ctx, hashes); err != nil {
 		return plan, err
 	}
-	viewable, err := s.viewable(ctx, shown, uses)
+	viewable, err := s.viewable(ctx, m, shown, uses)
 	if err != nil {
 		return plan, err
 	}
@@ -104,10 +104,11 @@ func (s *Service) planPurge(ctx context.Context, who social.Identity, m target) 
 	return plan, err
 }
 
-// viewable returns the shown files, and one of each further content that reports or actions have named and that still
-// exists. It never returns a mere copy, which may be private.
-func (s *Service) viewable(ctx context.Context, shown shownFiles, existing []files.Use) ([]string, error) {
-	ids, named := shown.ids(), schema.Union(shown.logged...).Files
+// viewable returns the shown files, and one of each further content that still exists, if the target has it or reports
+// or actions have named it. It never returns another copy, which may be private.
+func (s *Service) viewable(ctx context.Context, m target, shown shownFiles, existing []files.Use) ([]string, error) {
+	ids := shown.ids()
+	named := append(schema.Union(shown.logged...).Files, fileIDs(m.content.asPost(), complaint{})...)
 	listed, err := s.Media.Hashes(ctx, false, slices.Concat(ids, slices.Collect(maps.Values(shown.copies)))...)
 	for i := 0; i < len(existing) && len(ids) < maxListedUses && err == nil; i++ {
 		id := existing[i].File
@@ -183,11 +184,20 @@ func (f *shownFiles) addReport(c complaint) {
 	f.logged = append(f.logged, c.files)
 }
 
-func (f *shownFiles) keepOnly(id string) error {
-	if f.copies[id] == "" {
+// keepOnly limits the files to one, which must have been shown, or else have been logged and still exist.
+func (s *Service) keepOnly(ctx context.Context, f *shownFiles, id string) error {
+	content := f.copies[id]
+	if content == "" && slices.Contains(schema.Union(f.logged...).Files, id) {
+		if _, err := s.first(ctx, schema.File(id)); err == nil {
+			content = id
+		} else if unlessMissing(err) != nil {
+			return err
+		}
+	}
+	if content == "" {
 		return social.InvalidField("media", "is not among its files now; omit it to purge all that it has had")
 	}
-	f.copies, f.logged = map[string]string{id: f.copies[id]}, nil
+	f.copies, f.logged = map[string]string{id: content}, nil
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -305,5 +306,58 @@ func TestAGrantedAppealPutsNotificationsBackWithoutPushingThem(t *testing.T) {
 				w.Equal(fmt.Sprint(before, 1), notified(), pushed.messages.Load())
 			}
 		})
+	})
+}
+
+// postTwoPictures returns a post of ada's with noise 1 and 2, and their IDs.
+func postTwoPictures(w *simcluster.Simulation) (post string, pictures []string) {
+	for seed := range byte(2) {
+		pictures = append(pictures, testenv.Must(w.As("ada", 0).Upload(w.T.Context(), noise(seed+1, 16), "")).ID)
+	}
+	post = testenv.Must(w.As("ada", 0).Post(w.T.Context(), client.NewPost{Media: pictures})).ID
+	w.Settle()
+	return post, pictures
+}
+
+func TestARemovedPostLosesOnlyTheFileThatIsPurgedFromAnother(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx := w.T.Context()
+		post, pictures := postTwoPictures(w)
+		removal := w.Moderate(0, social.NewAction{Action: social.ActRemove, Post: post})
+		other, _ := postPicture(w, "bob", noise(1, 16))
+		purge := social.NewAction{Action: social.ActPurge, Post: other}
+		plan := testenv.Must(w.As("mia", 0).PlanPurge(ctx, purge))
+		w.Equal("true", slices.ContainsFunc(plan.Others, func(use social.FileUse) bool { return use.Post == post }))
+		purge.Confirm = plan.Confirm
+		w.Moderate(0, purge)
+
+		grantAppeal(w, removal)
+		w.Succeeds(w.As("bob", 1).GetPost(ctx, post))
+		w.Refused(404, "")(w.As("bob", 1).LoadMedia(ctx, social.MediaURL(pictures[0], false), io.Discard))
+		w.Succeeds(w.As("bob", 1).LoadMedia(ctx, social.MediaURL(pictures[1], false), io.Discard))
+	})
+}
+
+func TestOneFileOfARemovedPostCanBePurged(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		post, pictures := postTwoPictures(w)
+		w.Moderate(0, social.NewAction{Action: social.ActRemove, Post: post})
+		w.Settle()
+		w.Moderate(0, social.NewAction{Action: social.ActPurge, Post: post, Media: pictures[0]})
+		w.Settle()
+		w.Refused(422, "not allowed")(w.As("bob", 1).Upload(w.T.Context(), noise(1, 16), ""))
+		w.Succeeds(w.As("bob", 1).Upload(w.T.Context(), noise(2, 16), ""))
+		w.Refused(404, "")(w.As("bob", 1).LoadMedia(w.T.Context(), social.MediaURL(pictures[1], false), io.Discard))
+	})
+}
+
+func TestAPlanShowsTheReportedPictureAfterItWasUploadedAgain(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		post, _ := postPicture(w, "ada", noise(1, 16))
+		r := report(w, "bob", social.NewReport{Post: post})
+		w.Moderate(0, social.NewAction{Action: social.ActDismiss, Report: r.ID})
+		replacePicture(w, "ada", post, noise(1, 16))
+		plan := testenv.Must(w.As("mia", 0).PlanPurge(w.T.Context(), social.NewAction{Report: r.ID}))
+		w.Equal(fmt.Sprint([]string{testenv.Must(w.As("bob", 0).GetPost(w.T.Context(), post)).Media[0].URL}), plan.Media)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -54,7 +55,8 @@ func UseOf(ctx context.Context, rows store.Rows, id string) (_ Use, exists bool,
 	case m.UsedBy != "" && m.UsedBy == m.Owner:
 		use.Kind = social.UseProfile
 	case m.UsedBy != "":
-		if found, err = rows.GetMany(ctx, []store.Key{schema.Post(m.UsedBy)}); err == nil && found[0].Exists() {
+		found, err = rows.GetMany(ctx, []store.Key{schema.Post(m.UsedBy), schema.HiddenPost(m.UsedBy)})
+		if slices.ContainsFunc(found, crdt.Row.Exists) {
 			use.Kind, use.Post = social.UsePost, m.UsedBy
 		}
 	case m.Owner == "":
