@@ -12,9 +12,9 @@ import (
 
 // push adds a job for each of a user's push subscriptions that wants a notification. Subscriptions
 // and jobs are in the notification's slot, so this costs one local read and no extra write.
-func (d *derivation) push(ctx context.Context, user string, stored schema.StoredNotification, notification string) error {
+func (d *derivation) push(ctx context.Context, user string, stored schema.StoredNotification, id string) error {
 	subscriptions, err := d.rows.Scan(d.reads, schema.Pushes(user))
-	if err != nil || len(subscriptions) == 0 || d.returnsWithPost(stored, social.TimeOf(notification)) {
+	if err != nil || len(subscriptions) == 0 || d.returnsWithPost(stored, social.TimeOf(id)) {
 		return err
 	}
 	queue := schema.Queue(user, social.PushQueue)
@@ -23,10 +23,10 @@ func (d *derivation) push(ctx context.Context, user string, stored schema.Stored
 		if err != nil {
 			return err
 		}
-		if !s.Wants(stored.Kind) || s.Policy == social.PushNone || social.TimeOf(notification).Before(social.TimeOf(s.ID)) {
+		if !s.Wants(stored.Kind) || s.Policy == social.PushNone || social.TimeOf(id).Before(social.TimeOf(s.ID)) {
 			continue
 		}
-		job := schema.NewPushJob(user, schema.PushPayload{Token: schema.Other(e.Key), Notification: notification})
+		job := schema.NewPushJob(user, schema.PushPayload{Token: schema.Other(e.Key), Notification: id})
 		rows, err := d.rows.GetMany(d.reads, []store.Key{queue, job[0].Key})
 		if err != nil {
 			return err
