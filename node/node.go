@@ -381,7 +381,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Indexed: schema.Indexed, Cached: cached, Defaults: schema.Defaults, Stamp: schema.Stamp, Admit: n.version.Admit, Coordinated: n.coordinated,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
-		Indexes: schema.Indexes(), AllHaveIndexes: n.allHaveIndexes, Finalized: n.allKnowSteps,
+		Indexes: schema.Indexes(), AllHaveIndexes: n.allHaveIndexes, Finalized: n.isFinalized,
 		Stages: fanout.Stages(), Rules: rules.Version,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})
@@ -426,7 +426,7 @@ func (n *Node) startOperator(
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
 		Founding:  n.deps.Founding, SystemClock: n.systemClock, ClockProblem: n.clock.Problem,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
-		AllKnowSteps: n.allKnowSteps, BlockBytes: n.blocks.Bytes, Rows: n.store, Secrets: encrypted, Hold: restore.Hold,
+		Finalized: n.isFinalized, BlockBytes: n.blocks.Bytes, Rows: n.store, Secrets: encrypted, Hold: restore.Hold,
 	})
 	if after := n.cfg.ReplaceAfter; after > 0 {
 		n.parts.add("replacing nodes", n.onceServing(func(ctx context.Context) { n.operator.ReplaceDown(ctx, after) }))

@@ -63,7 +63,7 @@ func (n *Node) allHaveIndexes() bool {
 	return n.version.Enables(schema.StoredIndexes) && n.upgrade.AreIndexesBuilt()
 }
 
-func (n *Node) allKnowSteps() bool { return n.version.Enables(schema.RingSteps) }
+func (n *Node) isFinalized() bool { return n.version.Enables(schema.RingSteps) }
 
 // sweep runs a task on the rows of earlier releases.
 func (n *Node) sweep(task sweep.Task) {

@@ -292,7 +292,8 @@ that only the lost node had are gone; if it does come back, it joins as a new no
   grapevine forget web-3 --revoke --secret-file secret
 
 If no other running owner has a copy of a partition, it refuses without --accept-loss. Such a partition
-is then unavailable until one of its disks returns, or you run grapevine repair --start-empty.
+is then unavailable until one of its disks returns, or you run grapevine restore --lost or
+grapevine repair --start-empty.
 
 To remove a running node, use grapevine leave.`
 }

@@ -36,7 +36,7 @@ func (v *restoreVerb) restoreLost(c *console, api *client.Client, file io.ReadSe
 		fmt.Fprintf(c.err, "Note: these accounts stay deleted: %s.\n", strings.Join(done.Deleted, ", "))
 	}
 	if done.Settings {
-		fmt.Fprintln(c.err, "Warning: so are the community's settings, rules and keys. "+
+		fmt.Fprintln(c.err, "Warning: the community's settings, rules and keys are as they were at the backup too. "+
 			"Sign-up is now closed. Check them with `grapevine community show`, and then open it with "+
 			"`grapevine community set --sign-up invite --secret-file FILE`, or another mode.")
 	}

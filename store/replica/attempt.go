@@ -54,7 +54,7 @@ func (j job[T]) run(ctx context.Context) (T, error) {
 	}
 	deadline := time.Now().Add(retryTime)
 	if j.op != OpWrite && store.RequestOf(ctx).Gaps() > 0 && s.StableFor() > retryTime {
-		deadline = time.Now() // nor for each lost partition, whose owners are alive
+		deadline = time.Now() // a page must not wait for each lost partition either, whose owners are alive
 	}
 	out, err := j.round(ctx)
 	for pause := 5 * time.Millisecond; ; pause *= 2 {

@@ -215,7 +215,7 @@ func Open(cfg Config) (*Store, error) {
 	s.membership, err = membership.Open(s.ctx, membership.Config{
 		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge,
 		Transport: s.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members, Malformed: s.malformed, Log: cfg.Log,
-		AllKnowSteps: cfg.Finalized,
+		Finalized: cfg.Finalized,
 	})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("replica: %w", err), s.links.Close(), s.publisher.Close())

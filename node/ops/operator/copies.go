@@ -77,7 +77,7 @@ func (s *Service) ReplaceDown(ctx context.Context, after time.Duration) {
 // replaceable returns the owners that are down, if this node reaches more than half of all owners. Otherwise it may be
 // on the smaller side of a split, and the time does not count.
 func (s *Service) replaceable() (down []p2p.NodeID) {
-	if s.isEdge() || !s.cfg.AllKnowSteps() {
+	if s.isEdge() || !s.cfg.Finalized() {
 		return nil
 	}
 	owners, reached := 0, 0

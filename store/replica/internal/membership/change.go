@@ -16,7 +16,7 @@ func (mg *Manager) SetCopies(n int) error {
 	switch {
 	case v == nil:
 		return store.ErrUnavailable
-	case !mg.cfg.AllKnowSteps():
+	case !mg.cfg.Finalized():
 		return ErrUpgrading
 	}
 	v.AnnounceCopies(n)

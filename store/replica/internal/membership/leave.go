@@ -128,7 +128,7 @@ func (mg *Manager) Forget(id p2p.NodeID) error {
 // Replace announces a weight of 0 for a dead member, so that others make up its copies. If the member
 // returns, it announces its own weight again. Replace returns the errors of Forget, and ErrUpgrading.
 func (mg *Manager) Replace(id p2p.NodeID) error {
-	if !mg.cfg.AllKnowSteps() {
+	if !mg.cfg.Finalized() {
 		return ErrUpgrading
 	}
 	return mg.changeDead(id, func(m ring.Member) ring.Member { return m.Announce(ring.Role{Zone: m.Zone}) })

@@ -81,9 +81,9 @@ type Config struct {
 	Members     p2p.Members
 	// Malformed is called for a view that cannot be decoded, and returns the error for the reply.
 	Malformed func(from p2p.NodeID, err error) error
-	// AllKnowSteps reports whether all nodes can read a view with a new role or number of copies.
-	AllKnowSteps func() bool
-	Log          *slog.Logger
+	// Finalized is that of replica.Config. Only then can all nodes read a view with a new role or number of copies.
+	Finalized func() bool
+	Log       *slog.Logger
 
 	Weight     uint32
 	AutoWeight func(current uint32) uint32 // replaces Weight, if it is set
