@@ -61,6 +61,17 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 	if err := s.inherit(ctx, peer, id, p.missing(theirs)); err != nil {
 		return err
 	}
+	commits := p.commits.Load()
+	err := s.fetchPages(ctx, peer, id, theirs)
+	if err != nil && p.commits.Load() != commits {
+		p.setSuspect(true) // rows may stay ahead of the vector, and only a repair passes those on
+	}
+	return err
+}
+
+// fetchPages is fetch for a caller that holds partition.fetching.
+func (s *Store) fetchPages(ctx context.Context, peer p2p.NodeID, id store.Partition, theirs *causal.Vector) error {
+	p := s.partitions[id]
 	transfer := p.beginTransfer(peer, time.Now())
 	defer p.endTransfer()
 	_, generation := p.context()

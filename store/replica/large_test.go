@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
@@ -117,5 +118,29 @@ func TestCatchUpHandlesWriteWhoseRowsExceedMessageLimit(t *testing.T) {
 			c.start(id(n))
 		}
 		c.settle()
+	})
+}
+
+func TestAChangeThatCameWithAnInterruptedFetchReachesTheOtherOwner(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(c *cluster) {
+		changed := key(0, "a")
+		c.crash(id(2))
+		c.write(c.t.Context(), id(0), put(changed, "old"))
+		for n := range 120 { // many pages
+			c.write(c.t.Context(), id(0), put(key(0, fmt.Sprint("b-", n)), strings.Repeat("v", 20<<10)))
+		}
+		time.Sleep(time.Second)
+		c.crash(id(1))
+		c.write(c.t.Context(), id(0), put(changed, "new"))
+		c.crash(id(0)) // so that it resends no batch
+		c.start(id(0))
+		c.start(id(2))
+		for c.on(id(2)).Status()[0].Rows == 0 {
+			time.Sleep(200 * time.Microsecond)
+		}
+		c.crash(id(0)) // the first page had the new value, but not its dot
+		c.start(id(1))
+		c.serves(map[store.Key]string{changed: "new"})
 	})
 }

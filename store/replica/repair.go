@@ -17,9 +17,10 @@ import (
 // Rows may be ahead of the vector: a page has the present state of a row, including the
 // effects of writes whose dots are fetched later. If every disk that logged such a write
 // is lost before that, its effect remains on some owners, and the vectors do not show the
-// difference. So when a member's disk is lost, owners with equal vectors also compare
-// their rows, and merge each other's where these differ. A birth that is not in the causal
-// contexts is then added, and one that is in them but absent on one side is removed.
+// difference. The same holds for as long as those disks are unreachable. So when a member's
+// disk is lost or a fetch is interrupted, owners with equal vectors also compare their rows,
+// and merge each other's where these differ. A birth that is not in the causal contexts is
+// then added, and one that is in them but absent on one side is removed.
 
 // compareRequest asks whether the rows of a partition are equal. Vector is the digest of
 // the vector that belongs to them.
