@@ -88,7 +88,7 @@ func (w *world) finishJobs() bool {
 	for _, s := range w.sessions {
 		for _, t := range s.tasks {
 			some = true
-			for pause := settlePoll; w.mustBeDone(t); pause = min(2*pause, 5*time.Second) {
+			for pause := settlePoll; w.mustExist(t.kept, schema.Job(t.who.User, t.id)); pause = min(2*pause, 5*time.Second) {
 				wrong := w.finish(t)
 				if wrong == "" {
 					break
@@ -103,12 +103,6 @@ func (w *world) finishJobs() bool {
 		s.tasks = nil
 	}
 	return some
-}
-
-// mustBeDone reports whether a job must survive the loss of disks. No node can tell a lost queue from a deleted one,
-// whose jobs must not run.
-func (w *world) mustBeDone(t task) bool {
-	return w.mustExist(t.kept, schema.Job(t.who.User, t.id), schema.Queue(t.who.User, workQueue))
 }
 
 // finish processes the queue of a job, unless that job is done. It returns what is wrong with the

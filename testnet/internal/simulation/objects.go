@@ -163,13 +163,10 @@ func readObject(n *node.Node, o social.Object) error {
 
 // allowed returns the contents that an object may have: any that a session wrote since the last
 // check, or the content at that check, unless a change was acknowledged since. If a write to its row
-// was lost, it may also be as it was, or absent. If its bucket was lost, no node can tell that from a deletion.
+// was lost, it may also be as it was, or absent.
 func (w *world) allowed(key string) (contents []string) {
 	if slices.Contains(w.harmed, schema.Object(bucket.Owner, bucket.Name, key)) {
 		contents = []string{w.objects[key], ""}
-	}
-	if slices.Contains(w.harmed, schema.Bucket(bucket.Owner, bucket.Name)) {
-		contents = append(contents, "")
 	}
 	changed := false
 	for _, s := range w.sessions {
