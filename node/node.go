@@ -382,7 +382,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
 		Indexes: schema.Indexes(), AllHaveIndexes: n.allHaveIndexes, Finalized: n.isFinalized,
-		Stages: fanout.Stages(), Rules: rules.Version,
+		Stages: fanout.Stages(), Rules: rules.Version, Container: schema.Container,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})
 	if err != nil {

@@ -71,6 +71,7 @@ const (
 	recent    store.Family = 60
 	unstamped store.Family = 61 // the key filter knows nothing of its rows
 	announced store.Family = 62 // the change stream has no values of its rows
+	contained store.Family = 64 // its rows are in the container of their slot
 )
 
 // simulate runs a test on a cluster of n nodes with few partitions.
@@ -151,6 +152,9 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		Indexed: c.indexed, Defaults: defaults,
 		Indexes: cmp.Or(c.derives, byValue(1)), AllHaveIndexes: func() bool { return !c.unused.Load() },
 		Public: c.public,
+		Container: func(k store.Key) (store.Key, bool) {
+			return key(int(k.Slot), "container"), k.Family == contained
+		},
 		Stamp: func(k store.Key) uint64 {
 			if k.Family == unstamped {
 				return 0

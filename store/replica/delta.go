@@ -20,6 +20,8 @@ type delta struct {
 	dot       causal.Dot
 	time      hlc.Timestamp
 	rows      []store.Entry // changes, in the sense of crdt.Row
+	// containers are encoded after the rows: see containersOf.
+	containers []store.Entry
 }
 
 // append encodes a delta. A byte before each row says whether the row is omitted because it equals
@@ -27,7 +29,7 @@ type delta struct {
 func (d *delta) append(b []byte, keys *wire.KeyList) []byte {
 	b = causal.AppendDot(b, d.dot)
 	b = binary.BigEndian.AppendUint64(b, uint64(d.time))
-	b = binary.AppendUvarint(b, uint64(len(d.rows)))
+	b = binary.AppendUvarint(b, uint64(len(d.rows)+len(d.containers)))
 	var before []byte
 	for _, e := range d.rows {
 		b = append(keys.Append(b, e.Key), rowFollows)
@@ -38,10 +40,13 @@ func (d *delta) append(b []byte, keys *wire.KeyList) []byte {
 			before = b[at:]
 		}
 	}
+	for _, e := range d.containers {
+		b = e.Row.Append(append(keys.Append(b, e.Key), containerFollows))
+	}
 	return b
 }
 
-const rowFollows, rowRepeats = 0, 1
+const rowFollows, rowRepeats, containerFollows = 0, 1, 2
 
 // touched is the per-row part of an entry in the log of dots: the row's key and the births that the
 // write ended in it.
@@ -50,11 +55,14 @@ type touched struct {
 	ended []causal.Dot
 }
 
-// touched appends the log entries for the delta's rows. The coordinator has made sure
+// touched appends the log entries for the delta's rows and containers. The coordinator has made sure
 // that the keys are distinct.
 func (d *delta) touched(rows []touched) []touched {
 	for _, e := range d.rows {
 		rows = append(rows, touched{e.Key, e.Row.Removed})
+	}
+	for _, e := range d.containers {
+		rows = append(rows, touched{key: e.Key})
 	}
 	return rows
 }
@@ -135,9 +143,15 @@ func (ds *deltas) consume(b []byte) (d delta, rest []byte, err error) {
 		if e.Key, b, err = ds.keys.Consume(b); err != nil {
 			return d, nil, err
 		}
+		if ds.keys.Packs && len(b) > 0 && b[0] == containerFollows {
+			if b, err = ds.consumeContainer(&d, e.Key, b[1:]); err != nil {
+				return d, nil, err
+			}
+			continue
+		}
 		repeats := false
 		if ds.keys.Packs {
-			if len(b) == 0 || b[0] > rowRepeats {
+			if len(b) == 0 || b[0] > rowRepeats || d.containers != nil {
 				return d, nil, wire.ErrMalformed
 			}
 			repeats, b = b[0] == rowRepeats, b[1:]
@@ -158,6 +172,18 @@ func (ds *deltas) consume(b []byte) (d delta, rest []byte, err error) {
 		d.rows = append(d.rows, e)
 	}
 	return d, b, nil
+}
+
+// consumeContainer adds a container to a delta whose rows have been decoded.
+func (ds *deltas) consumeContainer(d *delta, k store.Key, b []byte) (rest []byte, _ error) {
+	row, rest, err := crdt.ConsumeRow(b)
+	ds.bytes += len(k.Sort) + len(b) - len(rest)
+	fits := len(d.rows) > 0 && ds.partitionOf(k.Slot) == d.partition && ds.bytes <= p2p.MaxMessage
+	if err != nil || !fits || !isBare(row) {
+		return nil, cmp.Or(err, wire.ErrMalformed)
+	}
+	d.containers = append(d.containers, store.Entry{Key: k, Row: row})
+	return rest, nil
 }
 
 // made reports whether everything that a row adds has the delta's own dot.

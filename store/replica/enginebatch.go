@@ -289,6 +289,10 @@ func (eb *engineBatch) coordinate(l *localWrite) (delta, error) {
 	if len(changed) == 0 {
 		return emptyDelta(p, eb.named), nil
 	}
+	var err error
+	if d.containers, err = eb.containersOf(&d); err != nil {
+		return delta{}, err
+	}
 	eb.clock = d.time
 	if !eb.context(p).Contains(d.dot) {
 		eb.applyTo(changed, &d)
@@ -380,6 +384,9 @@ func (eb *engineBatch) apply(d *delta) error {
 	}
 	err := eb.load(d.partition, eb.named...)
 	if err == nil {
+		err = eb.mergeContainers(d)
+	}
+	if err == nil {
 		eb.applyTo(eb.named, d)
 	}
 	return err
@@ -392,7 +399,7 @@ func (eb *engineBatch) applyTo(rows []*staged, d *delta) {
 		eb.mergeInto(r, ctx, d.rows[i].Row, causal.Nothing{})
 	}
 	eb.touched = d.touched(eb.touched[:0])
-	eb.enter(d.partition, d.dot, eb.touched)
+	eb.enter(d.partition, d.dot, eb.touched, len(d.rows))
 }
 
 // applyPage merges the rows that an owner sent for the dots that this node missed. It
@@ -417,16 +424,17 @@ func (eb *engineBatch) applyPage(pg *page) error {
 	}
 	for _, d := range pg.dots {
 		if d.rest == 0 && !ctx.Contains(d.dot) {
-			eb.enter(pg.partition, d.dot, d.touched)
+			eb.enter(pg.partition, d.dot, d.touched, len(d.touched))
 		}
 	}
 	return nil
 }
 
-// enter adds a dot to the context, the log of dots and the change log.
-func (eb *engineBatch) enter(p store.Partition, d causal.Dot, rows []touched) {
-	of, keys := eb.part(p), make([]store.Key, len(rows))
-	for i, r := range rows {
+// enter adds a dot to the context, the log of dots and the change log. The change log gets only the first changed
+// rows, since the rest are containers.
+func (eb *engineBatch) enter(p store.Partition, d causal.Dot, rows []touched, changed int) {
+	of, keys := eb.part(p), make([]store.Key, changed)
+	for i, r := range rows[:changed] {
 		keys[i], of.ends = r.key, of.ends || len(r.ended) > 0
 	}
 	of.adding.Add(d)

@@ -65,6 +65,8 @@ type Config struct {
 	// Stamp returns a number that depends on a key alone and is mostly higher for newer rows, such
 	// as a time in the key, or 0. New rows that have one are written faster. Nil means 0 for all.
 	Stamp func(store.Key) uint64
+	// Container returns the row, if any, that a row must not outlive and that needs no value. Nil means none.
+	Container func(store.Key) (store.Key, bool)
 	// Admit returns the mutations to apply for those of a caller of Write or WriteMany, or an error that refuses
 	// them. Nil admits all.
 	Admit func([]store.Mutation) ([]store.Mutation, error)
@@ -261,6 +263,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Stamp == nil {
 		c.Stamp = func(store.Key) uint64 { return 0 }
+	}
+	if c.Container == nil {
+		c.Container = func(store.Key) (store.Key, bool) { return store.Key{}, false }
 	}
 	if c.Attachments == nil {
 		c.Attachments = noAttachments{}

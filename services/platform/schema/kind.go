@@ -135,6 +135,14 @@ func Parent(k store.Key) (store.Key, bool) {
 	return store.Key{Slot: k.Slot, Family: parent, Sort: strings.Join(parts, separator)}, true
 }
 
+// Container is Parent for the rows of buckets and queues. Unlike other parents, those need nothing but their keys.
+func Container(k store.Key) (store.Key, bool) {
+	if lifetime := kinds[k.Family].Lifetime; lifetime != withBucket && lifetime != withQueue {
+		return store.Key{}, false
+	}
+	return Parent(k)
+}
+
 // Account returns the id of the account that a row is stored under, or "" if there is none.
 func Account(k store.Key) string {
 	if !kinds[k.Family].under(FamilyUser) {

@@ -86,6 +86,8 @@ func ringChanges() map[string]simulation.Schedule {
 		"home is read as the owners are paused":                        simulation.NewSchedule(61063),
 		"a node leaves while another is down":                          simulation.NewSchedule(40577),
 		"the only owner that a departure has left loses its disk":      simulation.NewSchedule(61013),
+		"an object survives the loss of its partition":                 simulation.NewSchedule(151587),
+		"a job survives the disks that had its queue":                  simulation.NewSchedule(160512),
 	}
 }
 
