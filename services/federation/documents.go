@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -90,8 +91,10 @@ func (r Reader) member(ctx context.Context, ref string) (social.User, error) {
 	u, err := r.publicUser(ctx, ref)
 	if social.KindOf(err) == social.NotFound && !social.IsRemote(ref) {
 		if deleted, _ := r.users.IsDeleted(ctx, ref); deleted {
-			err = ErrDeleted
+			return u, ErrDeleted
 		}
+		// Other servers do not ask again after a 404, so it needs a majority.
+		u, err = r.users.Find(consistency.Majority(ctx), ref)
 	}
 	if u.Origin != nil {
 		err = social.Errorf(social.NotFound, "there is no user %.40q", ref)

@@ -299,3 +299,24 @@ func TestRemoteAccountsGetNoHomeEntriesOrNotifications(t *testing.T) {
 		}
 	})
 }
+
+func TestAMemberIsNotDeniedByANodeThatIsCutOff(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		zoe := m.remote("near.example")
+		m.Converge()
+		var others []p2p.NodeID
+		for _, n := range m.Nodes[:4] {
+			others = append(others, n.Name)
+		}
+		m.Net.Partition(others, []p2p.NodeID{m.Nodes[4].Name})
+		time.Sleep(10 * time.Second)
+		for i := range 12 {
+			who := m.SignUp(0, fmt.Sprint("ada", i))
+			if status, body := m.fetch(4, zoe, m.actor(who)); status != http.StatusServiceUnavailable {
+				m.T.Errorf("the node answers %d %s", status, body)
+			}
+		}
+	})
+}

@@ -13,12 +13,15 @@ import (
 // publicUser returns an account by id or @name. Of a suspended one it returns only what identifies it, because
 // other servers need its key to believe the suspension.
 func (c community) publicUser(ctx context.Context, ref string) (social.User, error) {
-	u, err := c.users.Get(ctx, ref)
+	u, err := c.users.Find(ctx, ref)
 	if social.KindOf(err) != social.NotFound {
 		return u, err
 	}
-	u, _, unread := c.users.Inspect(ctx, ref)
-	if unread != nil || u.Standing != social.Suspended {
+	u, _, unread := c.users.Inspect(ctx, ref) // asks other owners too
+	switch {
+	case unread == nil && !u.Standing.Hidden():
+		return u, nil
+	case unread != nil || u.Standing != social.Suspended:
 		return social.User{}, cmp.Or(unlessRefused(unread), err)
 	}
 	return social.User{ID: u.ID, Username: u.Username, CreatedAt: u.CreatedAt, Origin: u.Origin, Standing: u.Standing, Undiscoverable: true, Unindexed: true}, nil
