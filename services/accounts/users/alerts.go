@@ -6,7 +6,6 @@ import (
 	"errors"
 	"time"
 
-	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -37,21 +36,22 @@ func (s *Service) alert(ctx context.Context, before account, about string, chang
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), alertTimeout)
 	defer cancel()
-	_ = s.mail.Send(ctx, social.MailMessage{ // the change stands without it
-		Template: social.MailSecurity, About: about, To: before.Email, Username: before.user.Username, Languages: before.languages,
-		Path: "/settings/sessions", Once: rand.Text(),
-	})
+	_ = s.sendAlert(ctx, before, about) // the change stands without it
 	return changeErr
 }
 
-// AlertAutoDelete is like alert, for a rule that deletes an account's old posts.
-func (s *Service) AlertAutoDelete(ctx context.Context, user string, changeErr error) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), alertTimeout)
-	defer cancel()
-	rows, err := s.rows.GetMany(ctx, []store.Key{schema.User(user), schema.Credential(user)})
-	if err != nil {
-		return changeErr
+func (s *Service) sendAlert(ctx context.Context, to account, about string) error {
+	return s.mail.Send(ctx, social.MailMessage{
+		Template: social.MailSecurity, About: about, To: to.Email, Username: to.user.Username, Languages: to.languages,
+		Path: "/settings/sessions", Once: rand.Text(),
+	})
+}
+
+// AlertAutoDelete queues the email about a rule that deletes an account's old posts, if the account has an address.
+func (s *Service) AlertAutoDelete(ctx context.Context, user string) error {
+	a, err := s.latest(ctx, user)
+	if err != nil || a.Email == "" {
+		return err
 	}
-	a, _ := accountOf(user, rows) // one that is gone has no address
-	return s.alert(ctx, a, alertAutoDelete, changeErr)
+	return s.sendAlert(ctx, a, alertAutoDelete)
 }

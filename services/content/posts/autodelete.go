@@ -46,28 +46,29 @@ func (s *Service) readAutoDelete(ctx context.Context, user string) (d social.Aut
 	return d, schema.IsAutoDeleteEnabled(rows[0], rows[1]), err
 }
 
-// SetAutoDelete replaces that, and tells the account's owner. Deleting begins within two minutes.
+// SetAutoDelete replaces that, unless the account's owner cannot be told. Deleting begins within two minutes.
 func (s *Service) SetAutoDelete(ctx context.Context, who social.Identity, d social.AutoDelete) error {
 	if d == (social.AutoDelete{}) {
 		return s.mark(ctx, store.Mutation{Key: schema.AutoDelete(who.User), Op: store.Remove})
 	}
-	isNew := false
-	err := txn.Run(ctx, who.User, func(tx context.Context) error {
+	isAnnounced := s.alertAutoDelete == nil
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
 		was, err := s.AutoDelete(tx, who)
 		authorized, unauthorized := lookup.Authorize(tx, s.rows, who)
 		if err = cmp.Or(err, unauthorized); err != nil {
 			return err
 		}
-		isNew = d != was && d.Days > 0
+		if isNew := d != was && d.Days > 0; isNew && !isAnnounced { // first, because deleting cannot be undone
+			if err := s.alertAutoDelete(ctx, who.User); err != nil {
+				return err
+			}
+			isAnnounced = true
+		}
 		rule := store.Mutation{Key: schema.AutoDelete(who.User), Op: store.Put, Value: schema.Document(d)}
 		rule.Fields = []store.FieldValue{authorized}
 		first := s.now().Truncate(time.Minute).Add(2 * time.Minute)
 		return s.mark(tx, rule, schema.Timer{At: first, Kind: schema.OldPostsDue, Subject: who.User}.Put())
 	})
-	if isNew && s.alertAutoDelete != nil {
-		return s.alertAutoDelete(ctx, who.User, err)
-	}
-	return err
 }
 
 // CountAutoDelete counts the posts that a rule would delete now, among some that follow a post.

@@ -55,8 +55,8 @@ type Config struct {
 	Prefetcher store.Prefetcher
 	// Steady reports whether all nodes have been reachable for a while. Nil means always.
 	Steady func() bool
-	// AlertAutoDelete, which may be nil, tells a member of a new rule unless its write has failed, and returns that error.
-	AlertAutoDelete func(ctx context.Context, user string, writeErr error) error
+	// AlertAutoDelete, which may be nil, tells a member of a new rule.
+	AlertAutoDelete func(ctx context.Context, user string) error
 }
 
 // Service implements the operations on posts. It is safe for concurrent use.
@@ -70,7 +70,7 @@ type Service struct {
 	host  string // of Config.PublicURL
 
 	autoDeletions   *rate.Limiter
-	alertAutoDelete func(ctx context.Context, user string, writeErr error) error
+	alertAutoDelete func(ctx context.Context, user string) error
 	steady          func() bool
 	// These five may be nil.
 	federation   Federation
