@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
@@ -50,6 +51,7 @@ func (v *importDomainsVerb) Run(c *console) error {
 		if len(done.SkippedColumns) > 0 {
 			fmt.Fprintln(c.out, "Unknown columns:", excerpt(strings.Join(done.SkippedColumns, ", ")))
 		}
+		printTitles(c.out, done.Titles)
 		if t := head("line", "domain", "why it failed"); len(done.Failed) > 0 {
 			for _, row := range done.Failed {
 				t.add(row.Line, excerpt(row.Value), row.Reason)
@@ -73,4 +75,11 @@ func (exportDomainsVerb) Help() string {
 
 func (v *exportDomainsVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error { return as.ExportBlocklist(c.ctx, c.out) })
+}
+
+// printTitles names the lines that an import has skipped as titles.
+func printTitles(w io.Writer, titles []string) {
+	for _, title := range titles {
+		fmt.Fprintln(w, "Taken for a title:", excerpt(title))
+	}
 }

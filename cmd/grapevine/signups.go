@@ -131,6 +131,7 @@ func (v *importSignUpsVerb) Run(c *console) error {
 		if len(done.SkippedColumns) > 0 {
 			fmt.Fprintln(c.err, "Not imported:", excerpt(strings.Join(done.SkippedColumns, ", ")))
 		}
+		printTitles(c.err, done.Titles)
 		return c.say(done, fmt.Sprintf("Added: %d. On the list already: %d. Skipped: %d.", done.Added, done.Kept, done.FailedRows))
 	})
 }

@@ -98,7 +98,7 @@ func (s *Service) newRulesOf(list blocklist, existing []social.DomainRule, done 
 // eachRule visits the rules of a list. It reports the rows that cannot be read or that visit refuses, and calls failed
 // with their domains.
 func (s *Service) eachRule(list blocklist, done *social.ImportedDomainRules, visit func(social.DomainRule) error, failed func(domain string)) {
-	done.Failed, done.SkippedColumns = []social.FailedRow{}, list.unknown
+	done.Failed, done.SkippedColumns, done.Titles = []social.FailedRow{}, list.unknown, list.Titles
 	for i, row := range list.Rows {
 		if strings.Join(row, "") == "" || strings.HasPrefix(row[0], "#") {
 			continue
@@ -167,7 +167,7 @@ func (l *blocklist) findDomains() bool {
 		return false
 	}
 	l.columns = append(make([]string, columns[0]), blocklistColumns...)
-	l.Drop(l.FirstWith(text.IsDomainName))
+	l.DropTitles(l.FirstWith(text.IsDomainName))
 	return true
 }
 

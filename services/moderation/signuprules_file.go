@@ -146,7 +146,8 @@ func (f *ruleFile) findColumn() error {
 	}
 	for i, row := range f.Rows[:first] {
 		if isMistake := strings.ContainsAny(sheet.Cell(row, f.column), ".@"); !isMistake {
-			f.Rows[i] = nil // a title or a header
+			f.NoteTitle(row)
+			f.Rows[i] = nil
 		}
 	}
 	return nil
@@ -179,7 +180,7 @@ func (f *ruleFile) valuesOf(entry string) ([]string, error) {
 
 // values returns the values in the file that pass a check, and reports the other rows and columns.
 func (f *ruleFile) values(check func(value string) error, done *social.ImportedSignUpRules) (all []string, _ error) {
-	done.Failed, done.SkippedColumns = []social.FailedRow{}, f.skippedColumns()
+	done.Failed, done.SkippedColumns, done.Titles = []social.FailedRow{}, f.skippedColumns(), f.Titles
 	for i, row := range f.Rows {
 		if row == nil {
 			continue

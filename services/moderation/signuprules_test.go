@@ -29,6 +29,9 @@ func (w *world) importRules(list social.SignUpList, file string) string {
 	for _, name := range done.SkippedColumns {
 		parts = append(parts, "(not "+name+")")
 	}
+	for _, title := range done.Titles {
+		parts = append(parts, "(title "+title+")")
+	}
 	return strings.Join(parts, " ")
 }
 
@@ -41,13 +44,14 @@ func TestAListIsReadAsItWasMeantOrTheDoubtIsNamed(t *testing.T) {
 				"reporter,email|ann@ok.example,bob@spam.example":            "bob (not reporter)",
 				"Spammers||Reporter;E-Mail|ann@ok.example;bob@spam.example": "bob (not Reporter)",
 				"reporter,email|ann@ok.example,unknown":                     "(line 2) (not reporter)",
-				"Email|1,bob@spam.example":                                  "bob (not column 1)",
+				"Email|1,bob@spam.example":                                  "bob (not column 1) (title Email)",
 			},
 			social.BlockedMailDomains: {
 				"domain,mx|spam.example,mx.example|bad domain,big.example": "spam.example (line 3) (not mx)",
 				"#mx,#domain|mx.example,spam.example":                      "spam.example (not #mx)",
 				"a.example,b.example|c.example,d.example":                  inDoubt,
 				"note,domain|#spam wave,a.example|ok,b.example":            "b.example (line 2) (not note)",
+				"bad domain|# a comment|a.example":                         "a.example (title bad domain)",
 				"a.example;b.example|c.example":                            inDoubt,
 				"a.example,bad domain,b.example":                           "a.example b.example (line 1)",
 				"a.example # like b.example, c.example|d.example":          "a.example d.example",

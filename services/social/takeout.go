@@ -82,6 +82,8 @@ type Imported struct {
 	SkippedColumns []string    `json:"skipped_columns,omitempty" doc:"The columns of a CSV file that are unknown and were not imported, by name or else by number."`
 	Failed         []FailedRow `json:"failed,omitempty" nullable:"false" doc:"The first rows of a CSV file that were skipped."`
 	FailedRows     int         `json:"failed_rows,omitempty" doc:"The number of all such rows."`
+
+	Titles []string `json:"titles,omitempty" doc:"Lines above the first entry that were taken for titles."`
 }
 
 // Skip counts the lines of an archive that were skipped for one reason.

@@ -24,9 +24,44 @@ const MaxBytes = 4 << 20
 type Sheet struct {
 	Rows  [][]string
 	Lines []int // the line at which each row starts, counted from 1
-	keyed int   // the number of rows with a key
-	// unclosed is the line of the first row in which a stray quote has swallowed further lines, or 0.
-	unclosed int
+	// Titles are the first rows that NoteTitle was called for, as text.
+	Titles []string
+
+	keyed     int // the number of rows with a key
+	separator rune
+	wrapped   map[int][]byte // the text of the rows that have several lines, by their first line
+}
+
+const maxTitles = 10
+
+// NoteTitle records that a row is taken for a title. It could also be an entry with a mistake, so it is reported.
+func (s *Sheet) NoteTitle(row []string) {
+	text := strings.Join(slices.DeleteFunc(slices.Clone(row), func(cell string) bool { return cell == "" }), ", ")
+	if text != "" && len(s.Titles) < maxTitles {
+		s.Titles = append(s.Titles, fmt.Sprintf("%.80s", text))
+	}
+}
+
+// DropTitles is Drop for the rows above the first entry of a file without a known header.
+func (s *Sheet) DropTitles(n int) {
+	for _, row := range s.Rows[:n] {
+		if !strings.HasPrefix(Cell(row, 0), "#") {
+			s.NoteTitle(row)
+		}
+	}
+	s.Drop(n)
+}
+
+// CheckQuotes returns an Invalid error if a stray quote has swallowed rows with a key. Read has already
+// called it for the first sheet.
+func (s *Sheet) CheckQuotes(isKey func(cell string) bool) error {
+	for _, line := range s.Lines {
+		if text, ok := s.wrapped[line]; ok && swallowsRows(text, s.separator, isKey) {
+			return social.InvalidField("body",
+				`has a " in line %d that is not closed, so the next rows would be lost; close or remove it`, line)
+		}
+	}
+	return nil
 }
 
 // Drop removes the first n rows.
@@ -59,7 +94,7 @@ func Read(r io.Reader, isKey func(cell string) bool) ([]Sheet, error) {
 	}
 	var all []Sheet
 	for _, separator := range separators {
-		s := split(file, separator, isKey)
+		s := split(file, separator)
 		for _, row := range s.Rows {
 			if slices.ContainsFunc(row, isKey) {
 				s.keyed++
@@ -68,14 +103,14 @@ func Read(r io.Reader, isKey func(cell string) bool) ([]Sheet, error) {
 		all = append(all, s)
 	}
 	slices.SortStableFunc(all, func(a, b Sheet) int { return b.keyed - a.keyed })
-	if line := all[0].unclosed; line > 0 {
-		return nil, social.InvalidField("body",
-			`has a " in line %d that is not closed, so the next rows would be lost; close or remove it`, line)
+	if err := all[0].CheckQuotes(isKey); err != nil {
+		return nil, err
 	}
 	return all, nil
 }
 
-func split(file []byte, separator rune, isKey func(cell string) bool) (s Sheet) {
+func split(file []byte, separator rune) Sheet {
+	s := Sheet{separator: separator, wrapped: map[int][]byte{}}
 	r := newReader(file, separator)
 	r.LazyQuotes = true
 	for {
@@ -85,9 +120,8 @@ func split(file []byte, separator rune, isKey func(cell string) bool) (s Sheet) 
 			return s // end of file, or an invalid separator
 		}
 		line, _ := r.FieldPos(0)
-		text := file[begin:r.InputOffset()]
-		if s.unclosed == 0 && slices.ContainsFunc(row, hasSeveralLines) && swallowsRows(text, separator, isKey) {
-			s.unclosed = line
+		if slices.ContainsFunc(row, hasSeveralLines) {
+			s.wrapped[line] = file[begin:r.InputOffset()]
 		}
 		for i, cell := range row {
 			row[i] = tidy(unescape(cell))

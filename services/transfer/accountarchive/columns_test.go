@@ -2,6 +2,7 @@ package accountarchive_test
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -84,5 +85,22 @@ func TestCSVCellsThatCannotBeReadAreReported(t *testing.T) {
 	done, err := w.Import(t.Context(), strings.NewReader(headerless), ann, ann.User, "following")
 	if err != nil || done.Following != 1 || !slices.Equal(done.SkippedColumns, []string{"column 2", "column 3"}) {
 		t.Errorf("without a header: %+v, %v", done, err)
+	}
+}
+
+func TestNoRowOfUsernamesIsLostWithoutAWord(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]string{
+		"cyd,true,false,\"en\nbob,true,false,\ndan,true,false,de\"\n": "in line 1 that is not closed",
+		"Account address,Languages\ncyd,\"en\nbob,\ndan,de\"\n":       "in line 2 that is not closed",
+		"\"Account\naddress\",Show boosts\nbob,true\n":                "1 [] <nil>",
+		"nobody here\nbob\n": "1 [nobody here] <nil>",
+	} {
+		w := newWorld(t)
+		ann, _ := w.signUp("ann"), w.signUp("bob")
+		done, err := w.Import(t.Context(), strings.NewReader(file), ann, ann.User, "following")
+		if got := fmt.Sprint(done.Following, done.Titles, err); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", file, got, want)
+		}
 	}
 }

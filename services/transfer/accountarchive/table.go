@@ -1,6 +1,7 @@
 package accountarchive
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"regexp"
@@ -51,11 +52,19 @@ func readTable(r io.Reader, kind string) (*table, error) {
 				t.address = anyAddress
 			}
 			if find(t) {
-				return t, t.resolveKind()
+				return t, cmp.Or(t.resolveKind(), t.CheckQuotes(t.isValue))
 			}
 		}
 	}
 	return nil, errNoFile
+}
+
+// isValue reports whether a cell could be in the column of the accounts, URLs or domains.
+func (t *table) isValue(cell string) bool {
+	if isValue := valueChecks[t.kind]; isValue != nil {
+		return isValue(cell)
+	}
+	return t.address.MatchString(cell)
 }
 
 // valueChecks recognizes the cells of the lists that are not of accounts.
@@ -69,7 +78,7 @@ func (t *table) findValues() bool {
 	for i, row := range t.Rows {
 		for kind, isValue := range valueChecks {
 			if slices.ContainsFunc(row, isValue) && (t.kind == "" || t.kind == kind) {
-				t.Drop(i)
+				t.DropTitles(i)
 				t.account = t.KeyColumns(isValue)[0]
 				return true
 			}
@@ -151,7 +160,7 @@ func (t *table) findAddresses() bool {
 		if titled && fullAddress.MatchString(row[1]) || t.kind == "" && t.title(row) != "" && !isOption {
 			t.declared = []string{typeMember}
 		}
-		t.Drop(i)
+		t.DropTitles(i)
 		return true
 	}
 	return false
@@ -186,7 +195,7 @@ func (t *table) titleAt(row []string) int {
 
 // importTable imports a CSV file. Unless the community federates, accounts are matched by name only.
 func (im *importer) importTable(ctx context.Context, t *table) error {
-	im.table = t
+	im.table, im.done.Titles = t, t.Titles
 	for i, row := range t.Rows {
 		im.progress(i-im.waiting(), len(t.Rows))
 		if im.line = t.Lines[i]; strings.Join(row, "") == "" {

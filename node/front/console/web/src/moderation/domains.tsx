@@ -10,6 +10,7 @@ import { Button } from '../ui/button';
 import { ask } from '../ui/dialog';
 import { Check, Form, Input, Select, Submit, type Values } from '../ui/form';
 import { PagedList } from '../ui/page';
+import { Titles } from '../ui/titles';
 import { say } from '../ui/toast';
 import { reloadAll, useList } from './data';
 import { Change, chosen, fileOf, Pill, Row } from './parts';
@@ -162,6 +163,7 @@ async function askToImport(_: Values, form: HTMLFormElement) {
     <>
       <p>{t('It adds {added}, and leaves {kept} unchanged.', { added: rules(plan.added), kept: rules(plan.kept) })}</p>
       <Impact of={plan.impact} />
+      <Titles lines={plan.titles} />
       <FailedRows of={plan} />
     </>,
   );

@@ -7,6 +7,7 @@ import { date, plural, t } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { Input, Select, type Values } from '../ui/form';
 import { PagedList, Tabs } from '../ui/page';
+import { Titles } from '../ui/titles';
 import { useList } from './data';
 import { FailedRows } from './domains';
 import { Duration, endOf } from './duration';
@@ -71,6 +72,7 @@ function Import({ rules }: { rules: List }) {
       <div role="status">
         {done && <p>{plural(done.added, 'Added {count} rule', 'Added {count} rules')}</p>}
         {done?.skipped_columns && <p>{t('These columns were not used: {names}', { names: done.skipped_columns.join(', ') })}</p>}
+        <Titles lines={done?.titles} />
         {done && <FailedRows of={done} />}
       </div>
     </AddForm>

@@ -5,6 +5,7 @@ import { download } from '../core/download';
 import { fill, list, number, plural, t } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { Button } from '../ui/button';
+import { Titles } from '../ui/titles';
 import { listNames } from './importing';
 
 type Imported = Schemas['Imported'];
@@ -103,6 +104,7 @@ export const ImportResult = ({ job, result }: { job: string; result: Imported })
     <p class="ok">{summary(result)}</p>
     {!result.complete && <p>{t('The file is incomplete.')}</p>}
     {result.omitted && <p>{fill(t('Not part of an export: {things}'), { things: <bdi lang="en">{result.omitted.join(', ')}</bdi> })}</p>}
+    <Titles lines={result.titles} />
     {result.failed_rows ? (
       <FailedRows job={job} count={result.failed_rows} rows={result.failed} />
     ) : (
