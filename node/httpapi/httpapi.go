@@ -27,7 +27,7 @@ import (
 	"grapevine/services/transfer/takeover/oldids"
 )
 
-//go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent|TestTheClientSpeaksEveryRoute -update .
+//go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent|TestTheClientSpeaksEveryRoute|TestTheTableOfRoutes -update .
 
 // Config configures the API. The services, from Users to Inspector, Gateway and Encoder are required.
 type Config struct {

@@ -16,6 +16,8 @@ import (
 	"grapevine/store"
 )
 
+//go:generate go test -run TestTheTableOfRoutesIsCurrent -update .
+
 // maxBody is the maximum size of a request body in bytes, except for uploads. The longest post with
 // all its descriptions fits, even as a form, which takes 12 bytes for an emoji.
 const maxBody = 640 << 10
