@@ -92,6 +92,32 @@ func TestSubscribedStreamsGetPostChangesOnAnyNode(t *testing.T) {
 	}
 }
 
+func TestADeletionThatAnUnnoticedOutageHasDelayedIsSent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, func(c *live.Config) {
+			c.StableFor, c.Steady = func() time.Duration { return time.Hour }, func() bool { return true }
+		})
+		defer w.close()
+		post := w.post()
+		s, err := w.nodes[0].Open(context.Background(), bob, []string{"tag:t"}, "", "post", "post.deleted")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		next(t, s)
+		w.put(schema.Tagged("t", post))
+		wantPost(t, s, post)
+		time.Sleep(time.Minute)
+		w.early, w.arrival = post, time.Now().Add(time.Hour) // no owner has it
+		w.write( // as it looks once the removal of its tombstone has arrived too
+			store.Mutation{Key: schema.Post(post), Op: store.Remove},
+			store.Mutation{Key: schema.AuthorPost(ann, post), Op: store.Remove})
+		if got := next(t, s); got[0].Kind != live.KindDeleted {
+			t.Errorf("told %q", describe(got))
+		}
+	})
+}
+
 func TestAReplyThatIsNotPublicChangesNoCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, nil)

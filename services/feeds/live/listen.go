@@ -70,7 +70,7 @@ func (s *Service) Listen(e store.Event) {
 			in.add(notice{list: public, entry: entry{ID: k.Sort}})
 		case k.Family == schema.FamilyAuthorPost:
 			in.add(notice{listOf(k), entry{ID: schema.Other(k), Dot: e.Dot}, schema.ReadersOf(row), madeAt(row, e.Dot)})
-		case isLateDeletion(e, row) && s.cfg.StableFor() < healTime: // otherwise its account is deleted, or it has expired
+		case s.isLateDeletion(e, row):
 			in.add(notice{list: changed, entry: entry{change: &change{Kind: KindGap, Post: k.Sort}}})
 		case followed(k.Family):
 			in.add(notice{list: listOf(k), entry: entry{Dot: e.Dot}})

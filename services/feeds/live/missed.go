@@ -27,11 +27,17 @@ type missedChanges struct {
 	isCertain bool
 }
 
-// isLateDeletion reports whether a row is that of a deleted post, and its event does not say who could see it.
-func isLateDeletion(e store.Event, row store.Entry) bool {
-	return row.Key.Family == schema.FamilyPost && !row.Row.Exists() && (e.Dot.IsZero() || !slices.ContainsFunc(e.Rows, func(r store.Entry) bool {
-		return r.Key.Family == schema.FamilyAuthorPost && r.Row.Exists()
-	}))
+// isLateDeletion reports whether a row is that of a deleted post, and its event comes too late to say who could see it.
+// The posts of a deleted account look the same, except that their writes leave the author's index alone.
+func (s *Service) isLateDeletion(e store.Event, row store.Entry) bool {
+	if row.Key.Family != schema.FamilyPost || row.Row.Exists() {
+		return false
+	}
+	inIndex := func(r store.Entry) bool { return r.Key.Family == schema.FamilyAuthorPost }
+	if e.Dot.IsZero() || !slices.ContainsFunc(e.Rows, inIndex) {
+		return s.cfg.StableFor() < healTime
+	}
+	return !slices.ContainsFunc(e.Rows, func(r store.Entry) bool { return inIndex(r) && r.Row.Exists() })
 }
 
 // noteMissed makes the streams look for missed changes of a partition at the next tick. The caller holds h.mu.
