@@ -229,7 +229,7 @@ func (p *planner) can(kind string) bool {
 	case KillAll:
 		return p.quiet()
 	case Join: // a node that reaches no member is not ready, and the schedule would wait for it
-		return !p.net && len(p.nodes) < p.Nodes+more
+		return !p.net && len(p.healthy()) > 0 && len(p.nodes) < p.Nodes+more
 	case Leave:
 		return p.spare() && p.storing() > fewest && (p.Lab || !p.net)
 	case Reweigh:

@@ -107,6 +107,8 @@ func (w *world) take(s Step) {
 		w.net, w.lost = false, 0
 		clear(w.wrong)
 	case Join:
+		isUp := func(n int) bool { return w.wrong[n] == "" }
+		w.want(slices.ContainsFunc(w.nodes, isUp), s, "while no member runs")
 		w.nodes = append(w.nodes, s.Nodes...)
 	case Reweigh, Copies:
 		w.want(w.wrong[s.Nodes[0]] == "", s, "on a node in trouble")
