@@ -25,7 +25,7 @@ const autoDeleteCountPath = "/v1/auto-delete/count"
 
 func (a *api) authorRoutes() {
 	tags := []string{"posts"}
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:statuses"), huma.Operation{
 		OperationID: "set-reply-policy", Method: http.MethodPut, Path: "/v1/posts/{id}/reply-policy", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Change who may reply to your post", Description: "Existing replies stay. Other servers may still show replies that are refused here.",
 	}, func(ctx context.Context, in *struct {
@@ -34,14 +34,14 @@ func (a *api) authorRoutes() {
 	}) (*struct{}, error) {
 		return nil, a.Posts.SetReplyPolicy(ctx, viewer(ctx), in.ID, in.Body.ReplyPolicy)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:statuses"), huma.Operation{
 		OperationID: "hide-reply", Method: http.MethodPut, Path: "/v1/posts/{id}/hidden", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary:     "Hide a reply to your post, or in your thread",
 		Description: "Only you then see it in the thread, with the replies below it. It stays on its author's profile, and on other servers.",
 	}, func(ctx context.Context, in *PostInput) (*struct{}, error) {
 		return nil, a.Posts.HideReply(ctx, viewer(ctx), in.ID)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:statuses"), huma.Operation{
 		OperationID: "unhide-reply", Method: http.MethodDelete, Path: "/v1/posts/{id}/hidden", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Show a reply that you have hidden",
 	}, func(ctx context.Context, in *PostInput) (*struct{}, error) {
@@ -58,7 +58,7 @@ func (a *api) authorRoutes() {
 	}, func(ctx context.Context, in *struct{ Body social.AutoDelete }) (*bodyReply[social.AutoDelete], error) {
 		return with(in.Body, a.Posts.SetAutoDelete(ctx, viewer(ctx), in.Body))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.with(slow, writesNothing), huma.Operation{
 		OperationID: "count-auto-delete", Method: http.MethodPost, Path: autoDeleteCountPath, Tags: tags,
 		DefaultStatus: http.StatusOK, Summary: "Count the posts that a rule would delete now, without saving it",
 	}, func(ctx context.Context, in *struct {

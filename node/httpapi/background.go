@@ -42,7 +42,7 @@ func (a *api) backgroundRoutes() {
 		j, err := a.Background.StartExport(ctx, viewer(ctx), in.User, in.Once)
 		return &addJobReply{jobURL(j), j}, err
 	})
-	a.stream(account, a.loadExport, huma.Operation{
+	a.stream(account.with(servesFile), a.loadExport, huma.Operation{
 		OperationID: "load-export", Method: http.MethodGet, Path: "/v1/users/{user}/exports/{id}", Tags: tags,
 		Summary:     "Download a background export",
 		Description: "The format is the same as for GET /v1/users/{user}/export. Resume an interrupted download with `Range`, on any node. Returns 409 if the job is not done.",
@@ -67,7 +67,7 @@ func (a *api) backgroundRoutes() {
 		Name: apitypes.HeaderIdempotency, In: "header", Schema: &huma.Schema{Type: huma.TypeString},
 		Description: "Any string of up to 128 bytes. Repeating a request with the same key, on any node, returns the original job.",
 	})
-	a.stream(account, a.startImport, start)
+	a.stream(account.with(takesUpload), a.startImport, start)
 }
 
 func jobParam() *huma.Param {

@@ -67,7 +67,7 @@ func (a *api) backupRoutes() {
 		Errors: []int{http.StatusNotFound},
 	})
 	restored := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[apitypes.Restored](), true, "")
-	a.stream(operator, a.restore, huma.Operation{
+	a.stream(operator.with(takesUpload), a.restore, huma.Operation{
 		OperationID: "restore", Method: http.MethodPost, Path: restorePath, Tags: tags,
 		Summary:     "Restore a block of a backup",
 		Description: "Existing rows are skipped, so a block can be sent again. 409 when the cluster has users, unless resume is set. `grapevine restore` sends the blocks of a file.",
@@ -87,21 +87,21 @@ func (a *api) backupRoutes() {
 }
 
 // stream registers and documents a handler that bypasses huma.
-func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
+func (a *api) stream(d declaration, h func(*exchange) error, op huma.Operation) {
 	op.DefaultStatus = cmp.Or(op.DefaultStatus, http.StatusOK)
-	scope := documentScope(&op)
-	describe(&op, need)
+	rt := d.with()
+	documentScope(&op, rt)
+	describe(&op, rt)
 	problem := &huma.MediaType{Schema: a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[apitypes.Problem](), true, "")}
-	for _, status := range append(op.Errors, usualErrors(&op, need, op.RequestBody != nil)...) {
+	for _, status := range append(op.Errors, usualErrors(&op, rt, op.RequestBody != nil)...) {
 		op.Responses[strconv.Itoa(status)] = &huma.Response{
 			Description: http.StatusText(status), Content: map[string]*huma.MediaType{problemJSON: problem},
 		}
 	}
 	a.huma.OpenAPI().AddOperation(&op)
-	a.needs[op.Method+" "+op.Path] = need
-	a.mux.HandleFunc(op.Method+" "+op.Path, func(_ http.ResponseWriter, r *http.Request) {
+	a.handle(op.Method+" "+op.Path, rt, func(_ http.ResponseWriter, r *http.Request) {
 		x := exchangeOf(r.Context())
-		if err := x.identify(need, scope); err != nil {
+		if err := x.identify(rt.need, rt.scope); err != nil {
 			x.Fail(err)
 			return
 		}

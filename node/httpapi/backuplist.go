@@ -27,7 +27,7 @@ type lostFilesReply struct{ Body apitypes.LostFiles }
 
 func (a *api) backupListRoutes() {
 	tags := []string{"cluster"}
-	register(a, operator, huma.Operation{
+	register(a, operator.with(slow), huma.Operation{
 		OperationID: "list-backups", Method: http.MethodGet, Path: backupListPath, Tags: tags,
 		Summary:     "List the backups in this node's --backup-to",
 		Description: "It includes those of other clusters. 409 if the node has no such setting, or cannot read the location.",

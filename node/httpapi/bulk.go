@@ -36,7 +36,7 @@ func (a *api) bulkRoutes() {
 		}
 		return map[string]*huma.MediaType{ndjson: {Schema: of}}
 	}
-	a.stream(operator, a.bulk, huma.Operation{
+	a.stream(operator.with(takesUpload), a.bulk, huma.Operation{
 		OperationID: "bulk", Method: http.MethodPost, Path: bulkPath, Tags: []string{"users"},
 		Summary: "Bulk import accounts, follows, posts and likes from another system",
 		Description: "The body has one JSON object per line, with no size limit. IDs are those of the source system. Sending a file again is safe, even " +

@@ -29,15 +29,18 @@ func (a *api) caseworkRoutes() {
 	bulk := moderationOp("moderate-reports", http.MethodPost, "reports/actions", "Act on up to 100 reports")
 	bulk.DefaultStatus = http.StatusOK
 	bulk.Description = "The action can fail for some reports, such as those that another moderator has resolved, so check each result."
-	register(a, accountOrOperator, bulk, a.moderateReports)
+	register(a, accountOrOperator.scoped("admin:write", slow), bulk, a.moderateReports)
 	plan := moderationOp("plan-purge", http.MethodGet, "purge-plan", "See which files a purge would destroy")
 	plan.Description = "Name its subject as for the action."
-	register(a, accountOrOperator, plan, a.planPurge)
-	register(a, accountOrOperator, moderationOp("list-staff", http.MethodGet, "staff", "List the moderators and admins, to whom reports can be assigned"),
+	register(a, accountOrOperator.scoped("admin:read:reports", slow), plan, a.planPurge)
+	register(a, accountOrOperator.scoped("admin:read:accounts"), moderationOp("list-staff", http.MethodGet, "staff",
+		"List the moderators and admins, to whom reports can be assigned"),
 		func(ctx context.Context, _ *struct{}) (*pageReply[social.User], error) {
 			return whole(a.Moderation.Staff(ctx, viewer(ctx)))
 		})
-	register(a, accountOrOperator, moderationOp("list-user-reports", http.MethodGet, "users/{user}/reports", "List the reports about an account, and its appeals, held posts and sign-up, newest first"),
+	register(a, accountOrOperator.scoped("admin:read:reports"),
+		moderationOp("list-user-reports", http.MethodGet, "users/{user}/reports",
+			"List the reports about an account, and its appeals, held posts and sign-up, newest first"),
 		func(ctx context.Context, in *struct {
 			UserInput
 			Paging
@@ -45,15 +48,18 @@ func (a *api) caseworkRoutes() {
 		}) (*pageReply[social.Report], error) {
 			return page(a.Moderation.ReportsAbout(ctx, viewer(ctx), in.User, in.State, in.pageRequest()))
 		})
-	register(a, accountOrOperator, moderationOp("list-user-actions", http.MethodGet, "users/{user}/log", "List the audit log's entries about an account, newest first"),
+	register(a, accountOrOperator.scoped("admin:read:accounts"), moderationOp("list-user-actions", http.MethodGet,
+		"users/{user}/log", "List the audit log's entries about an account, newest first"),
 		func(ctx context.Context, in *RelationInput) (*pageReply[social.Action], error) {
 			return page(a.Moderation.LogOf(ctx, viewer(ctx), in.User, in.pageRequest()))
 		})
-	register(a, accountOrOperator, moderationOp("list-moderation-notes", http.MethodGet, "users/{user}/notes", "List the moderators' notes on an account other than yours, newest first"),
+	register(a, accountOrOperator.scoped("admin:read:accounts"), moderationOp("list-moderation-notes", http.MethodGet,
+		"users/{user}/notes", "List the moderators' notes on an account other than yours, newest first"),
 		func(ctx context.Context, in *UserInput) (*pageReply[social.ModerationNote], error) {
 			return whole(a.Moderation.Notes(ctx, viewer(ctx), in.User))
 		})
-	register(a, accountOrOperator, moderationOp("add-moderation-note", http.MethodPost, "users/{user}/notes", "Add a note on an account, which only moderators can read"),
+	register(a, accountOrOperator.scoped("admin:write"), moderationOp("add-moderation-note", http.MethodPost,
+		"users/{user}/notes", "Add a note on an account, which only moderators can read"),
 		func(ctx context.Context, in *struct {
 			UserInput
 			Repeatable
@@ -62,7 +68,8 @@ func (a *api) caseworkRoutes() {
 			in.Body.Key = in.Key
 			return with(a.Moderation.AddNote(ctx, viewer(ctx), in.User, in.Body))
 		})
-	register(a, accountOrOperator, moderationOp("remove-moderation-note", http.MethodDelete, "users/{user}/notes/{id}", "Delete a note on an account (its author and admins)"),
+	register(a, accountOrOperator.scoped("admin:write"), moderationOp("remove-moderation-note", http.MethodDelete,
+		"users/{user}/notes/{id}", "Delete a note on an account (its author and admins)"),
 		func(ctx context.Context, in *struct {
 			UserInput
 			ID string `path:"id" maxLength:"64" doc:"The ID of a note."`

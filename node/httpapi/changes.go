@@ -67,7 +67,7 @@ func (a *api) changeRoutes() {
 		a.huma.OpenAPI().Components.Schemas.Schema(t, true, "")
 	}
 	line := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Change](), true, "")
-	a.stream(application, a.changes, huma.Operation{
+	a.stream(application.with(streams), a.changes, huma.Operation{
 		OperationID: "changes", Method: http.MethodGet, Path: changesPath, Tags: []string{"changes"},
 		Summary: "Read the change feed", Description: changesText,
 		Parameters: []*huma.Param{

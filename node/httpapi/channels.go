@@ -27,7 +27,7 @@ type ChannelInput struct {
 
 func (a *api) privateChannelRoutes() {
 	tags := []string{"channels"}
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications"), huma.Operation{
 		OperationID: "create-channel", Method: http.MethodPost, Path: "/v1/channels", Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary:     "Create a private channel that only its members can read and write",
 		Description: "The response has a generated `name`. Use it like any other channel name, for messages, streams and webhooks.",
@@ -37,18 +37,18 @@ func (a *api) privateChannelRoutes() {
 	}) (*bodyReply[social.Channel], error) {
 		return with(a.Channels.NewChannel(ctx, viewer(ctx), in.Body.Title, in.Key))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:notifications"), huma.Operation{
 		OperationID: "list-channels", Method: http.MethodGet, Path: "/v1/channels", Tags: tags, Summary: "List the private channels that you belong to",
 	}, func(ctx context.Context, _ *struct{}) (*pageReply[social.Channel], error) {
 		return whole(a.Channels.Channels(ctx, viewer(ctx)))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications"), huma.Operation{
 		OperationID: "delete-channel", Method: http.MethodDelete, Path: "/v1/channels/{channel}", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Delete your private channel and its messages",
 	}, func(ctx context.Context, in *ChannelInput) (*struct{}, error) {
 		return nil, a.Channels.DeleteChannel(ctx, viewer(ctx), in.Channel)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:notifications"), huma.Operation{
 		OperationID: "list-channel-members", Method: http.MethodGet, Path: "/v1/channels/{channel}/members", Tags: tags,
 		Summary: "List the members of a private channel that you belong to",
 	}, func(ctx context.Context, in *struct {
@@ -58,7 +58,7 @@ func (a *api) privateChannelRoutes() {
 		return page(a.Channels.Members(ctx, viewer(ctx), in.Channel, in.pageRequest()))
 	})
 	member := func(id, method, summary string, do func(ctx context.Context, who social.Identity, name, other string) error) {
-		register(a, account, huma.Operation{
+		register(a, account.scoped("write:notifications"), huma.Operation{
 			OperationID: id, Method: method, Path: "/v1/channels/{channel}/members/{user}", Tags: tags, Summary: summary, DefaultStatus: http.StatusNoContent,
 		}, func(ctx context.Context, in *struct {
 			ChannelInput

@@ -45,8 +45,10 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
 	routes := map[string]*huma.Operation{} // nil for those that the document leaves out
-	for route := range a.needs {
-		routes[route] = nil
+	for route := range a.declared {
+		if strings.Contains(route, " /v1/") {
+			routes[route] = nil
+		}
 	}
 	for _, op := range operationsOf(a) {
 		routes[op.Method+" "+op.path] = op.Operation

@@ -39,19 +39,19 @@ func outlineTransfer(t apitypes.Transfer) apitypes.Transfer {
 
 func (a *api) clusterRoutes() {
 	tags := []string{"cluster"}
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(diagnostic), huma.Operation{
 		OperationID: "list-members", Method: http.MethodGet, Path: "/v1/cluster/members", Tags: tags,
 		Summary: "List the nodes of the cluster, as this node sees them",
 	}, func(ctx context.Context, _ *struct{}) (*pageReply[apitypes.Member], error) {
 		return page(social.Page[apitypes.Member]{Items: a.Cluster.Members(ctx)}, nil)
 	})
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(diagnostic), huma.Operation{
 		OperationID: "get-ring", Method: http.MethodGet, Path: "/v1/cluster/ring", Tags: tags,
 		Summary: "Show the nodes in the ring",
 	}, func(ctx context.Context, _ *struct{}) (*ringReply, error) {
 		return &ringReply{a.Cluster.Ring(ctx)}, nil
 	})
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(diagnostic), huma.Operation{
 		OperationID: "list-partitions", Method: http.MethodGet, Path: "/v1/cluster/partitions", Tags: tags,
 		Summary:     "List all partitions, their owners, and this node's replicas",
 		Description: "Sizes, log lengths and digests require the operator token, because they reveal write activity.",
@@ -68,7 +68,7 @@ func (a *api) clusterRoutes() {
 		}
 		return page(social.Page[apitypes.Partition]{Items: ps}, err)
 	})
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(diagnostic), huma.Operation{
 		OperationID: "get-health", Method: http.MethodGet, Path: "/v1/cluster/health", Tags: tags,
 		Summary:     "Show this node's problems and how to fix them",
 		Description: "Transfer progress for each partition requires the operator token.",
@@ -129,7 +129,7 @@ func (a *api) inspectRoutes() {
 	}, func(ctx context.Context, _ *struct{}) (*linksReply, error) {
 		return &linksReply{a.Inspector.Links(ctx)}, nil
 	})
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(diagnostic), huma.Operation{
 		OperationID: "get-load", Method: http.MethodGet, Path: "/v1/cluster/load", Tags: tags,
 		Summary:     "Show the load of this node: throughput, backlogs and hot keys",
 		Description: "Counters are cumulative: compute rates from two answers. /metrics has the same figures and more. Hot keys and partitions are shown only with the operator token.",
@@ -141,7 +141,7 @@ func (a *api) inspectRoutes() {
 		}
 		return &loadReply{l}, err
 	})
-	register(a, visitorOrOperator, huma.Operation{
+	register(a, visitorOrOperator.scoped("read:statuses"), huma.Operation{
 		OperationID: "explain", Method: http.MethodGet, Path: "/v1/cluster/explain/{id}", Tags: tags,
 		Summary: "Show what each node has stored for an ID, and why",
 		Description: "With the operator token, everything is shown, with text and passwords reduced to size and digest. Without it, data that you cannot see " +
@@ -260,7 +260,7 @@ type (
 
 // overviewRoutes registers the operations that report on the whole cluster.
 func (a *api) overviewRoutes() {
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(diagnostic), huma.Operation{
 		OperationID: "get-status", Method: http.MethodGet, Path: "/v1/cluster/status", Tags: []string{"cluster"},
 		Summary:     "Show the public summary of the cluster's state and problems",
 		Description: "Like the overview, without links, settings, hot keys and partition contents. The response can be up to a second old.",
@@ -301,7 +301,7 @@ func (a *api) overviewRoutes() {
 type planReply struct{ Body apitypes.Plan }
 
 func (a *api) planRoutes() {
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(diagnostic), huma.Operation{
 		OperationID: "plan", Method: http.MethodGet, Path: "/v1/cluster/plan", Tags: []string{"cluster"},
 		Summary:     "Show what data a change of nodes would move, without changing anything",
 		Description: "Pending joins and leaves are treated as complete. Each parameter can be repeated. Without the operator token, all partitions count as equally large.",

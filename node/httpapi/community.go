@@ -5,8 +5,6 @@ import (
 	"io"
 	"net/http"
 	"reflect"
-	"slices"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -18,13 +16,9 @@ const communityPath = "/v1/community"
 
 var communityImages = []social.CommunityImage{social.CommunityPicture, social.CommunityLogo, social.CommunityIcon}
 
-func isCommunityImage(path string) bool {
-	return slices.Contains(communityImages, social.CommunityImage(strings.TrimPrefix(path, communityPath+"/")))
-}
-
 func (a *api) communityRoutes() {
 	tags, refused := []string{"moderation"}, []int{http.StatusForbidden}
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(open), huma.Operation{
 		OperationID: "get-community", Method: http.MethodGet, Path: communityPath, Tags: tags,
 		Summary: "Get the community's name, description, rules, contact and picture",
 	}, func(ctx context.Context, _ *struct{}) (*bodyReply[social.Community], error) {
@@ -35,7 +29,7 @@ func (a *api) communityRoutes() {
 		c.LacksEmail = a.SendsEmail != nil && !a.SendsEmail()
 		return with(c, err)
 	})
-	register(a, accountOrOperator, huma.Operation{
+	register(a, accountOrOperator.scoped("admin:write"), huma.Operation{
 		OperationID: "describe-community", Method: http.MethodPatch, Path: communityPath, Tags: tags, Errors: refused,
 		Summary: "Change the community's name, description, rules or contact, as an admin",
 	}, func(ctx context.Context, in *struct{ Body social.CommunityPatch }) (*bodyReply[social.Community], error) {
@@ -44,7 +38,8 @@ func (a *api) communityRoutes() {
 	for _, which := range communityImages {
 		a.communityImageRoutes(which)
 	}
-	register(a, accountOrOperator, moderationOp("get-admin-overview", http.MethodGet, "overview", "Get the health, the activity and the last backup, and what is lacking (admins)"),
+	register(a, accountOrOperator.scoped("admin:read"), moderationOp("get-admin-overview", http.MethodGet, "overview",
+		"Get the health, the activity and the last backup, and what is lacking (admins)"),
 		func(ctx context.Context, _ *struct{}) (*bodyReply[apitypes.AdminOverview], error) {
 			return with(a.AdminOverview(ctx, viewer(ctx)))
 		})
@@ -53,16 +48,17 @@ func (a *api) communityRoutes() {
 func (a *api) communityImageRoutes(which social.CommunityImage) {
 	name, tags, refused := string(which), []string{"moderation"}, []int{http.StatusForbidden}
 	community := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Community](), true, "")
-	a.stream(accountOrOperator, func(x *exchange) error { return a.setCommunityImage(x, which) }, huma.Operation{
-		OperationID: "set-community-" + name, Method: http.MethodPut, Path: communityPath + "/" + name, Tags: tags, Errors: refused,
-		Summary:     "Upload the community's " + name + ", as an admin",
-		Description: "Send the raw image, or a multipart form with a `file` part.",
-		RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{
-			"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
-		}},
-		Responses: map[string]*huma.Response{"200": {Description: "The community.", Content: map[string]*huma.MediaType{"application/json": {Schema: community}}}},
-	})
-	register(a, accountOrOperator, huma.Operation{
+	a.stream(accountOrOperator.scoped("admin:write", takesUpload),
+		func(x *exchange) error { return a.setCommunityImage(x, which) }, huma.Operation{
+			OperationID: "set-community-" + name, Method: http.MethodPut, Path: communityPath + "/" + name, Tags: tags, Errors: refused,
+			Summary:     "Upload the community's " + name + ", as an admin",
+			Description: "Send the raw image, or a multipart form with a `file` part.",
+			RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{
+				"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
+			}},
+			Responses: map[string]*huma.Response{"200": {Description: "The community.", Content: map[string]*huma.MediaType{"application/json": {Schema: community}}}},
+		})
+	register(a, accountOrOperator.scoped("admin:write"), huma.Operation{
 		OperationID: "remove-community-" + name, Method: http.MethodDelete, Path: communityPath + "/" + name, Tags: tags, Errors: refused,
 		Summary: "Remove the community's " + name + ", as an admin", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {

@@ -22,9 +22,9 @@ func (a *api) consoleRoutes() {
 	if err != nil {
 		panic(err) // they are embedded
 	}
-	a.mux.HandleFunc("GET /{$}", a.serveConsole)
+	a.handle("GET /{$}", anyone.with(open), a.serveConsole)
 	for path := range files {
-		a.mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) { a.serveConsoleFile(w, r) })
+		a.handle("GET "+path, anyone.with(open), func(w http.ResponseWriter, r *http.Request) { a.serveConsoleFile(w, r) })
 	}
 }
 
@@ -48,10 +48,6 @@ func (a *api) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 	a.consolePage.Serve(w, r, frame)
 }
-
-// isConsole reports whether a request is for the console's page or files. They bypass admission,
-// because operators need the console most when the node is busy.
-func isConsole(path string) bool { return console.IsView(path) || console.IsFile(path) }
 
 func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
 

@@ -14,7 +14,6 @@ import (
 	"grapevine/services/content/media"
 	"grapevine/services/content/media/rendition"
 	"grapevine/services/social"
-	"grapevine/services/transfer/takeover/oldids"
 )
 
 func (a *api) contentRoutes() {
@@ -23,18 +22,19 @@ func (a *api) contentRoutes() {
 		types[t] = &huma.MediaType{}
 	}
 	file := func(id, name, summary string, further ...*huma.Param) {
-		a.stream(visitorOrOperator, func(x *exchange) error { return a.loadFile(x, name) }, huma.Operation{
-			OperationID: id, Method: http.MethodGet, Path: "/v1/media/{id}/" + name, Tags: []string{"media"},
-			Summary: summary,
-			Description: "No token is needed, so that web pages can embed the file: anyone with the URL can download it until it is deleted. Caches may keep it " +
-				"for an hour; shared caches only if it belongs to a public post or a profile. With a moderator's token, you can also download the " +
-				"originals and previews of suspended accounts, and deleted files while a report on their post is open.\n\n" +
-				"A members-only community requires a token or the signature that is in its members' URLs, and allows no shared caches.",
-			Parameters: append([]*huma.Param{mediaID(), {
-				Name: media.SignatureParam, In: "query", Schema: &huma.Schema{Type: huma.TypeString}, Description: "Part of the URLs that a members-only community gives to its members.",
-			}}, further...),
-			Responses: map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
-		})
+		a.stream(visitorOrOperator.scoped("read:statuses", servesFile),
+			func(x *exchange) error { return a.loadFile(x, name) }, huma.Operation{
+				OperationID: id, Method: http.MethodGet, Path: "/v1/media/{id}/" + name, Tags: []string{"media"},
+				Summary: summary,
+				Description: "No token is needed, so that web pages can embed the file: anyone with the URL can download it until it is deleted. Caches may keep it " +
+					"for an hour; shared caches only if it belongs to a public post or a profile. With a moderator's token, you can also download the " +
+					"originals and previews of suspended accounts, and deleted files while a report on their post is open.\n\n" +
+					"A members-only community requires a token or the signature that is in its members' URLs, and allows no shared caches.",
+				Parameters: append([]*huma.Param{mediaID(), {
+					Name: media.SignatureParam, In: "query", Schema: &huma.Schema{Type: huma.TypeString}, Description: "Part of the URLs that a members-only community gives to its members.",
+				}}, further...),
+				Responses: map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
+			})
 	}
 	file("get-media-original", "original", "Download an image, video or audio file", &huma.Param{
 		Name: rendition.Param, In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean}, Description: "For an image that Mastodon would refuse, return a smaller still image that it accepts.",
@@ -91,12 +91,6 @@ func (a *api) inspectFile(ctx context.Context, x *exchange, preview bool, absent
 		err = absent
 	}
 	return c, err
-}
-
-// isContent reports whether a request is for a file.
-func isContent(path string) bool {
-	return strings.HasPrefix(path, "/v1/media/") && (strings.HasSuffix(path, "/original") || strings.HasSuffix(path, "/preview") || strings.HasSuffix(path, "/video")) ||
-		strings.HasPrefix(path, "/v1/users/") && strings.Contains(path, "/exports/") || strings.HasPrefix(path, oldids.FilesPath)
 }
 
 // serveContent sends an image, video or audio file. Nothing in it can run in the API's origin, and

@@ -26,7 +26,7 @@ type ConversationInput struct {
 
 func (a *api) conversationRoutes() {
 	tags := []string{"conversations"}
-	register(a, account, replies[apitypes.ConversationPage](a, huma.Operation{
+	register(a, account.scoped("read:statuses", prefersHome), replies[apitypes.ConversationPage](a, huma.Operation{
 		OperationID: "list-conversations", Method: http.MethodGet, Path: "/v1/conversations", Tags: tags,
 		Summary: "List your conversations, most recently active first",
 		Description: "A conversation is all direct posts among the same participants. To continue one, reply to its last post with a direct post that lists " +
@@ -38,7 +38,7 @@ func (a *api) conversationRoutes() {
 		}
 		return marshalPage(&p, &p)
 	})
-	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
+	register(a, account.scoped("read:statuses"), replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "list-conversation-posts", Method: http.MethodGet, Path: "/v1/conversations/{id}/posts", Tags: tags,
 		Summary: "List the posts of a conversation, newest first", Description: directions,
 	}), func(ctx context.Context, in *struct {
@@ -47,7 +47,7 @@ func (a *api) conversationRoutes() {
 	}) (*rawReply, error) {
 		return a.pageOfPosts(a.Conversations.Posts(ctx, viewer(ctx), in.ID, in.pageRequest()))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:conversations"), huma.Operation{
 		OperationID: "read-conversation", Method: http.MethodPost, Path: "/v1/conversations/{id}/read", Tags: tags,
 		Summary: "Mark a conversation as read on all your devices", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *struct {
@@ -56,14 +56,14 @@ func (a *api) conversationRoutes() {
 	}) (*struct{}, error) {
 		return nil, a.Conversations.Read(ctx, viewer(ctx), in.ID, in.UpTo)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:statuses"), huma.Operation{
 		OperationID: "count-unread-conversations", Method: http.MethodGet, Path: "/v1/conversations/unread", Tags: tags,
 		Summary: "Count your unread conversations, up to 100", Description: "Only your newest 500 direct posts are considered.",
 	}, func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
 		n, err := a.Conversations.Unread(ctx, viewer(ctx))
 		return &unreadReply{apitypes.Unread{Count: n}}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:conversations"), huma.Operation{
 		OperationID: "hide-conversation", Method: http.MethodDelete, Path: "/v1/conversations/{id}", Tags: tags,
 		Summary: "Remove a conversation from your list until it has a new post", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *ConversationInput) (*struct{}, error) {

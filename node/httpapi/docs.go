@@ -28,19 +28,21 @@ const docsPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; bas
 // docsRoutes registers the page that shows the OpenAPI document.
 func (a *api) docsRoutes() {
 	page := sync.OnceValues(a.renderDocs)
-	a.plain("/docs", "The API reference as a web page", "text/html", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		html, err := page()
-		if err != nil {
-			panic(err) // the page is built from constant declarations
-		}
-		serveDocs(w, "text/html; charset=utf-8", html)
-	}))
+	a.plain(anyone.with(open), "/docs", "The API reference as a web page", "text/html",
+		http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			html, err := page()
+			if err != nil {
+				panic(err) // the page is built from constant declarations
+			}
+			serveDocs(w, "text/html; charset=utf-8", html)
+		}))
 	for name, contentType := range map[string]string{"docs.css": "text/css; charset=utf-8", "docs.js": "text/javascript; charset=utf-8"} {
 		content, err := docsFiles.ReadFile("docs/" + name)
 		if err != nil {
 			panic(err) // it is embedded
 		}
-		a.mux.HandleFunc("GET /docs/"+name, func(w http.ResponseWriter, _ *http.Request) { serveDocs(w, contentType, content) })
+		a.handle("GET /docs/"+name, anyone.with(open),
+			func(w http.ResponseWriter, _ *http.Request) { serveDocs(w, contentType, content) })
 	}
 }
 

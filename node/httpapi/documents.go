@@ -26,31 +26,17 @@ func (a *api) documentRoutes() {
 		{social.Terms, "terms", termsPath, "terms of service"},
 		{social.PrivacyPolicy, "privacy-policy", privacyPolicyPath, "privacy policy"},
 	} {
-		register(a, anyone, huma.Operation{
+		register(a, anyone.with(open), huma.Operation{
 			OperationID: "get-" + d.id, Method: http.MethodGet, Path: d.path, Tags: tags,
 			Summary: "Get the community's " + d.name,
 		}, func(ctx context.Context, _ *struct{}) (*bodyReply[social.Document], error) {
 			return with(a.Moderation.Document(ctx, d.kind))
 		})
-		register(a, accountOrOperator, huma.Operation{
+		register(a, accountOrOperator.scoped("admin:write", takesUpTo(maxDocumentBody)), huma.Operation{
 			OperationID: "set-" + d.id, Method: http.MethodPut, Path: d.path, Tags: tags, Errors: []int{http.StatusForbidden},
 			Summary: "Replace or remove the community's " + d.name + ", as an admin", Description: "The body can have up to 256 KiB.",
 		}, func(ctx context.Context, in *struct{ Body social.NewDocument }) (*bodyReply[social.Document], error) {
 			return with(a.Moderation.SetDocument(ctx, viewer(ctx), d.kind, in.Body))
 		})
 	}
-}
-
-// bodyLimit returns the maximum size of a JSON body for a path.
-func bodyLimit(path string) int64 {
-	if path == termsPath || path == privacyPolicyPath {
-		return maxDocumentBody
-	}
-	if path == restoreLostPath {
-		return maxRestoreLostBody
-	}
-	if path == restoreAccountPath {
-		return maxRestoreAccountBody
-	}
-	return MaxBody
 }

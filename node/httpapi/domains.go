@@ -40,7 +40,8 @@ type DomainInput struct {
 const blocklistPath = "/v1/moderation/blocklist"
 
 func (a *api) domainRuleRoutes() {
-	register(a, accountOrOperator, moderationOp("list-servers", http.MethodGet, "servers", "List the other servers that the community knows, with the state of deliveries to them"),
+	register(a, accountOrOperator.scoped("admin:read"), moderationOp("list-servers", http.MethodGet, "servers",
+		"List the other servers that the community knows, with the state of deliveries to them"),
 		func(ctx context.Context, in *struct {
 			Paging
 			Name  string `query:"q" maxLength:"321" doc:"A part of the host or the domain."`
@@ -49,22 +50,26 @@ func (a *api) domainRuleRoutes() {
 		}) (*gatheredReply[social.Server], error) {
 			return gathered(a.Moderation.Servers(ctx, viewer(ctx), social.ServerQuery{Name: in.Name, State: social.ServerState(in.State), Order: in.Order}, in.pageRequest()))
 		})
-	register(a, accountOrOperator, moderationOp("list-domain-rules", http.MethodGet, "domains", "List the rules for domains, alphabetically and on one page"),
+	register(a, accountOrOperator.scoped("admin:read"), moderationOp("list-domain-rules", http.MethodGet, "domains",
+		"List the rules for domains, alphabetically and on one page"),
 		func(ctx context.Context, _ *struct{}) (*pageReply[social.DomainRule], error) {
 			return whole(a.Moderation.DomainRules(ctx, viewer(ctx)))
 		})
-	register(a, accountOrOperator, moderationOp("get-domain-impact", http.MethodGet, "domains/{domain}/impact", "Count the follows and posts that suspending a domain would affect"),
+	register(a, accountOrOperator.scoped("admin:read"), moderationOp("get-domain-impact", http.MethodGet,
+		"domains/{domain}/impact", "Count the follows and posts that suspending a domain would affect"),
 		func(ctx context.Context, in *DomainInput) (*bodyReply[social.DomainImpact], error) {
 			return with(a.Moderation.DomainImpact(ctx, viewer(ctx), in.Domain))
 		})
-	register(a, accountOrOperator, moderationOp("set-domain-rule", http.MethodPut, "domains/{domain}", "Suspend, limit or allow a domain, replacing its rule (admins)"),
+	register(a, accountOrOperator.scoped("admin:write"), moderationOp("set-domain-rule", http.MethodPut,
+		"domains/{domain}", "Suspend, limit or allow a domain, replacing its rule (admins)"),
 		func(ctx context.Context, in *struct {
 			DomainInput
 			Body social.NewDomainRule
 		}) (*bodyReply[social.DomainRule], error) {
 			return with(a.Moderation.SetDomainRule(ctx, viewer(ctx), in.Domain, in.Body))
 		})
-	register(a, accountOrOperator, moderationOp("remove-domain-rule", http.MethodDelete, "domains/{domain}", "Remove the rule for a domain (admins)"),
+	register(a, accountOrOperator.scoped("admin:write"),
+		moderationOp("remove-domain-rule", http.MethodDelete, "domains/{domain}", "Remove the rule for a domain (admins)"),
 		func(ctx context.Context, in *DomainInput) (*struct{}, error) {
 			return nil, a.Moderation.RemoveDomainRule(ctx, viewer(ctx), in.Domain)
 		})
@@ -74,7 +79,7 @@ func (a *api) domainRuleRoutes() {
 func (a *api) blocklistRoutes() {
 	export := moderationOp("export-blocklist", http.MethodGet, "blocklist", "Export the rules that restrict domains, as Mastodon's CSV file of domain blocks")
 	export.Responses = csvReplies("The file. It lacks the comments for moderators.")
-	a.stream(accountOrOperator, func(x *exchange) error {
+	a.stream(accountOrOperator.scoped("admin:read", slow), func(x *exchange) error {
 		file, err := a.Moderation.ExportDomainRules(x.r.Context(), x.who)
 		return x.sendCSV("domain_blocks", file, err)
 	}, export)
@@ -82,7 +87,8 @@ func (a *api) blocklistRoutes() {
 	load := moderationOp("import-blocklist", http.MethodPost, "blocklist", "Add the rules in a CSV file of domain blocks (admins)")
 	load.Description = "It takes Mastodon's export, with any separator, or one domain on each line, which are then suspended. A domain that has a rule keeps it."
 	load.Parameters = []*huma.Param{{Name: "dry_run", In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean}, Description: "Change nothing, and say what would be done."}}
-	a.stream(accountOrOperator, a.importBlocklist, takesList[social.ImportedDomainRules](a, load))
+	a.stream(accountOrOperator.scoped("admin:write", takesUpload), a.importBlocklist,
+		takesList[social.ImportedDomainRules](a, load))
 }
 
 // takesList documents the request and the reply of importList.
@@ -130,7 +136,8 @@ func (a *api) domainBlockRoutes() {
 		UserInput
 		DomainInput
 	}
-	register(a, account, op("list-blocked-domains", http.MethodGet, "", "List the domains that you block, alphabetically and on one page", http.StatusOK),
+	register(a, account.scoped("read:blocks"), op("list-blocked-domains", http.MethodGet, "",
+		"List the domains that you block, alphabetically and on one page", http.StatusOK),
 		func(ctx context.Context, in *UserInput) (*pageReply[social.DomainBlock], error) {
 			domains, err := a.Graph.BlockedDomains(ctx, viewer(ctx), in.User)
 			blocks := make([]social.DomainBlock, len(domains))
@@ -139,11 +146,13 @@ func (a *api) domainBlockRoutes() {
 			}
 			return whole(blocks, err)
 		})
-	register(a, account, op("block-domain", http.MethodPut, "/{domain}", "Block all accounts of a domain, and end your follows there in both directions", http.StatusNoContent),
+	register(a, account.scoped("write:blocks"), op("block-domain", http.MethodPut, "/{domain}",
+		"Block all accounts of a domain, and end your follows there in both directions", http.StatusNoContent),
 		func(ctx context.Context, in *input) (*struct{}, error) {
 			return nil, a.Graph.BlockDomain(ctx, viewer(ctx), in.User, in.Domain)
 		})
-	register(a, account, op("unblock-domain", http.MethodDelete, "/{domain}", "Unblock a domain", http.StatusNoContent),
+	register(a, account.scoped("write:blocks"),
+		op("unblock-domain", http.MethodDelete, "/{domain}", "Unblock a domain", http.StatusNoContent),
 		func(ctx context.Context, in *input) (*struct{}, error) {
 			return nil, a.Graph.UnblockDomain(ctx, viewer(ctx), in.User, in.Domain)
 		})

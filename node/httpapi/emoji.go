@@ -37,7 +37,7 @@ func (a *api) emojiRoutes() {
 		return whole(a.Emoji.List(ctx))
 	})
 	emoji := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Emoji](), true, "")
-	a.stream(accountOrOperator, a.putEmoji, huma.Operation{
+	a.stream(accountOrOperator.scoped("admin:write", takesUpload), a.putEmoji, huma.Operation{
 		OperationID: "put-emoji", Method: http.MethodPut, Path: path, Tags: tags, Errors: []int{http.StatusForbidden, http.StatusConflict},
 		Summary:     "Add a custom emoji or replace its image, as an admin",
 		Description: "Send the raw image, or a multipart form with a `file` part. It can have up to 256 KiB. An animated GIF, PNG or WebP stays animated.",
@@ -49,7 +49,7 @@ func (a *api) emojiRoutes() {
 		}},
 		Responses: map[string]*huma.Response{"200": {Description: "The emoji.", Content: map[string]*huma.MediaType{"application/json": {Schema: emoji}}}},
 	})
-	register(a, accountOrOperator, huma.Operation{
+	register(a, accountOrOperator.scoped("admin:write"), huma.Operation{
 		OperationID: "update-emoji", Method: http.MethodPatch, Path: path, Tags: tags, Errors: refused,
 		Summary: "Change the category of a custom emoji or hide it from pickers, as an admin",
 	}, func(ctx context.Context, in *struct {
@@ -58,7 +58,7 @@ func (a *api) emojiRoutes() {
 	}) (*bodyReply[social.Emoji], error) {
 		return with(a.Emoji.Update(ctx, viewer(ctx), in.Shortcode, in.Body))
 	})
-	register(a, accountOrOperator, huma.Operation{
+	register(a, accountOrOperator.scoped("admin:write"), huma.Operation{
 		OperationID: "remove-emoji", Method: http.MethodDelete, Path: path, Tags: tags, Errors: refused,
 		Summary: "Remove a custom emoji, as an admin", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *EmojiInput) (*struct{}, error) {

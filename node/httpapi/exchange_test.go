@@ -232,14 +232,14 @@ func TestTheTokensOfParallelRepliesAreSentTogether(t *testing.T) {
 }
 
 // slow makes sign-ups and profile edits take longer than a second.
-type slow struct{ fakeUsers }
+type slowUsers struct{ fakeUsers }
 
-func (slow) Create(context.Context, social.NewUser) (social.Session, error) {
+func (slowUsers) Create(context.Context, social.NewUser) (social.Session, error) {
 	time.Sleep(5 * time.Second)
 	return social.Session{}, nil
 }
 
-func (slow) Update(context.Context, social.Identity, string, social.UserPatch) (social.User, error) {
+func (slowUsers) Update(context.Context, social.Identity, string, social.UserPatch) (social.User, error) {
 	time.Sleep(5 * time.Second)
 	return social.User{}, nil
 }
@@ -254,7 +254,7 @@ func TestSlowSignUpsDoNotLowerConcurrencyLimit(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			a, w := newAPI(t, nil)
-			a.Users = slow{fakeUsers{w}}
+			a.Users = slowUsers{fakeUsers{w}}
 			for range 10 {
 				var all sync.WaitGroup
 				for range 64 {

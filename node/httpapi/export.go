@@ -22,7 +22,7 @@ const exportPath = "/v1/cluster/export"
 // time.
 func (a *api) exportRoutes() {
 	line := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Change](), true, "")
-	a.stream(operator, a.export, huma.Operation{
+	a.stream(operator.with(slow), a.export, huma.Operation{
 		OperationID: "export-partition", Method: http.MethodGet, Path: exportPath, Tags: []string{"changes"},
 		Summary: "Export the user data of one partition",
 		Description: "One object per line, in the change feed's format. This is a consistent snapshot, and all of an account's data is in one partition. The " +

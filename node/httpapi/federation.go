@@ -23,7 +23,7 @@ type Federation interface {
 const resolvePath = "/v1/resolve"
 
 func (a *api) federationRoutes() {
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:search", slow), huma.Operation{
 		OperationID: "resolve", Method: http.MethodGet, Path: resolvePath, Tags: []string{"search"}, Errors: []int{http.StatusNotFound},
 		Summary: "Find an account or a post of any server by its address or URL",
 		Description: "The response has either `user` or `post`, with an ID that works in all other routes. " +
@@ -38,14 +38,15 @@ func (a *api) federationRoutes() {
 			OperationID: id, Method: method, Path: "/v1/users/{user}/" + path, Tags: []string{"users"}, Summary: summary, Description: description, Errors: []int{http.StatusForbidden},
 		}
 	}
-	register(a, account, op("set-aliases", http.MethodPut, "aliases", "Name your other accounts, so that they can move their followers to this one", "The community must federate."),
+	register(a, account.with(slow), op("set-aliases", http.MethodPut, "aliases",
+		"Name your other accounts, so that they can move their followers to this one", "The community must federate."),
 		func(ctx context.Context, in *struct {
 			UserInput
 			Body social.Aliases
 		}) (*bodyReply[social.User], error) {
 			return with(a.Federation.SetAliases(ctx, viewer(ctx), in.User, in.Body.Aliases))
 		})
-	register(a, account, op("move", http.MethodPost, "move", "Move your followers to another account",
+	register(a, account.with(slow), op("move", http.MethodPost, "move", "Move your followers to another account",
 		"They follow the new account and unfollow this one, which keeps its posts and takes no new followers. Repeating the request tells their servers again."),
 		func(ctx context.Context, in *struct {
 			UserInput

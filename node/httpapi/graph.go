@@ -24,26 +24,36 @@ type RelationInput struct {
 
 func (a *api) followRoutes() {
 	tags := []string{"follows"}
-	a.relationAction(http.MethodPut, "follow", "following", tags, "Follow an account, or send a follow request if it is locked", a.Graph.Follow)
-	relationSetting(a, http.MethodPatch, "set-follow-options", "following/{other}/options", tags, "Follow an account with options, or change them",
+	a.relationAction("write:follows", http.MethodPut, "follow", "following", tags,
+		"Follow an account, or send a follow request if it is locked", a.Graph.Follow)
+	relationSetting(a, "write:follows", http.MethodPatch, "set-follow-options", "following/{other}/options", tags,
+		"Follow an account with options, or change them",
 		"Options that the body omits are unchanged. They apply to a follow request once it is approved, and end with the follow.", a.Graph.FollowWith)
-	a.relationAction(http.MethodDelete, "unfollow", "following", tags, "Unfollow an account, or withdraw your request", a.Graph.Unfollow)
-	a.privateRelation("follow-requests", tags, "List your pending follow requests", a.Graph.FollowRequests)
-	a.relationAction(http.MethodPut, "approve-follower", "follow-requests", tags, "Approve a follow request", a.Graph.Approve)
-	a.relationAction(http.MethodDelete, "decline-follower", "follow-requests", tags, "Decline a follow request", a.Graph.Decline)
-	a.relationAction(http.MethodDelete, "remove-follower", "followers", tags, "Remove a follower without notifying them", a.Graph.RemoveFollower)
+	a.relationAction("write:follows", http.MethodDelete, "unfollow", "following", tags,
+		"Unfollow an account, or withdraw your request", a.Graph.Unfollow)
+	a.privateRelation("read:follows", "follow-requests", tags, "List your pending follow requests", a.Graph.FollowRequests)
+	a.relationAction("write:follows", http.MethodPut, "approve-follower", "follow-requests", tags,
+		"Approve a follow request", a.Graph.Approve)
+	a.relationAction("write:follows", http.MethodDelete, "decline-follower", "follow-requests", tags,
+		"Decline a follow request", a.Graph.Decline)
+	a.relationAction("write:follows", http.MethodDelete, "remove-follower", "followers", tags,
+		"Remove a follower without notifying them", a.Graph.RemoveFollower)
 	a.relation("following", tags, "List the accounts that an account follows", a.Graph.Following)
 	a.relation("followers", tags, "List an account's followers", a.Graph.Followers)
 	a.relation("featured-accounts", tags, "List the accounts that an account features on its profile", a.Graph.Featured)
-	a.relationAction(http.MethodPut, "feature-account", "featured-accounts", tags, "Feature an account that you follow on your profile", a.Graph.Feature)
-	a.relationAction(http.MethodDelete, "unfeature-account", "featured-accounts", tags, "Stop featuring an account", a.Graph.Unfeature)
-	a.relationAction(http.MethodDelete, "dismiss-suggestion", "suggestions", tags, "Remove an account from your suggestions permanently", a.Graph.DismissSuggestion)
-	relationSetting(a, http.MethodPut, "set-account-note", "notes/{other}", tags, "Set your private note about an account",
+	a.relationAction("write:accounts", http.MethodPut, "feature-account", "featured-accounts", tags,
+		"Feature an account that you follow on your profile", a.Graph.Feature)
+	a.relationAction("write:accounts", http.MethodDelete, "unfeature-account", "featured-accounts", tags,
+		"Stop featuring an account", a.Graph.Unfeature)
+	a.relationAction("write:accounts", http.MethodDelete, "dismiss-suggestion", "suggestions", tags,
+		"Remove an account from your suggestions permanently", a.Graph.DismissSuggestion)
+	relationSetting(a, "write:accounts", http.MethodPut, "set-account-note", "notes/{other}", tags,
+		"Set your private note about an account",
 		"Only you see it, in your relationship with the account.",
 		func(ctx context.Context, who social.Identity, ref, other string, note social.AccountNote) error {
 			return a.Graph.SetNote(ctx, who, ref, other, note.Text)
 		})
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:accounts"), huma.Operation{
 		OperationID: "list-mutuals", Method: http.MethodGet, Path: "/v1/users/{user}/mutuals/{other}", Tags: tags,
 		Summary: "List the followers that two accounts have in common",
 	}, func(ctx context.Context, in *struct {
@@ -52,7 +62,7 @@ func (a *api) followRoutes() {
 	}) (*pageReply[social.User], error) {
 		return page(a.Graph.Mutuals(ctx, viewer(ctx), in.User, in.Other, in.pageRequest()))
 	})
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:accounts"), huma.Operation{
 		OperationID: "list-suggestions", Method: http.MethodGet, Path: "/v1/users/{user}/suggestions", Tags: tags,
 		Summary: "List follow suggestions for an account, with reasons",
 		Description: "Suggests accounts followed by the accounts that this one follows, most common first, unless they have moved, are undiscoverable or are limited by moderators. " +
@@ -61,7 +71,7 @@ func (a *api) followRoutes() {
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.Suggestion], error) {
 		return page(a.Graph.Suggestions(ctx, viewer(ctx), in.User, in.pageRequest()))
 	})
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:accounts"), huma.Operation{
 		OperationID: "get-path", Method: http.MethodGet, Path: "/v1/users/{user}/path/{other}", Tags: tags,
 		Summary:     "Find a shortest chain of follows between two accounts",
 		Description: "The chain has at most 6 follows. Returns 404 if none is found within the search limits, which `detail` states.",
@@ -79,8 +89,9 @@ func (a *api) path(ctx context.Context, in *PairInput) (*pathReply, error) {
 }
 
 // relationAction registers an operation of one account on another.
-func (a *api) relationAction(method, id, how string, tags []string, summary string, do func(ctx context.Context, who social.Identity, ref, other string) error) {
-	register(a, account, huma.Operation{
+func (a *api) relationAction(scope social.Scope, method, id, how string, tags []string, summary string,
+	do func(ctx context.Context, who social.Identity, ref, other string) error) {
+	register(a, account.scoped(scope), huma.Operation{
 		OperationID: id, Method: method, Path: "/v1/users/{user}/" + how + "/{other}", Tags: tags,
 		Summary: summary, DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *PairInput) (*struct{}, error) {
@@ -89,8 +100,9 @@ func (a *api) relationAction(method, id, how string, tags []string, summary stri
 }
 
 // relationSetting is like relationAction, for an operation with a body.
-func relationSetting[B any](a *api, method, id, path string, tags []string, summary, description string, do func(ctx context.Context, who social.Identity, ref, other string, body B) error) {
-	register(a, account, huma.Operation{
+func relationSetting[B any](a *api, scope social.Scope, method, id, path string, tags []string, summary,
+	description string, do func(ctx context.Context, who social.Identity, ref, other string, body B) error) {
+	register(a, account.scoped(scope), huma.Operation{
 		OperationID: id, Method: method, Path: "/v1/users/{user}/" + path, Tags: tags,
 		Summary: summary, Description: description, DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *struct {
@@ -103,7 +115,7 @@ func relationSetting[B any](a *api, method, id, path string, tags []string, summ
 
 // relation registers a public list of the accounts that are related to one.
 func (a *api) relation(name string, tags []string, summary string, list func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) {
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:accounts"), huma.Operation{
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/users/{user}/" + name,
 		Summary: summary, Tags: tags, Description: "If the account has `private_follows`, its followers, follows and friends are empty for everybody else.",
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.User], error) {
@@ -112,8 +124,9 @@ func (a *api) relation(name string, tags []string, summary string, list func(con
 }
 
 // privateRelation is like relation, for a list that only the account itself may see.
-func (a *api) privateRelation(name string, tags []string, summary string, list func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) {
-	register(a, account, huma.Operation{
+func (a *api) privateRelation(scope social.Scope, name string, tags []string, summary string,
+	list func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) {
+	register(a, account.scoped(scope), huma.Operation{
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/users/{user}/" + name,
 		Summary: summary, Tags: tags, Errors: []int{http.StatusForbidden},
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.User], error) {
@@ -124,13 +137,14 @@ func (a *api) privateRelation(name string, tags []string, summary string, list f
 func (a *api) friendRoutes() {
 	tags := []string{"friends"}
 	a.relation("friends", tags, "List an account's friends: accepted friend requests and mutual follows", a.Graph.Friends)
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:follows"), huma.Operation{
 		OperationID: "befriend", Method: http.MethodPost, Path: "/v1/users/{user}/friends", Tags: tags,
 		Summary: "Send a friend request, or accept one", DefaultStatus: http.StatusCreated,
 		Description: "Repeating the request changes nothing.",
 	}, a.befriend)
-	a.relationAction(http.MethodDelete, "unfriend", "friends", tags, "Withdraw or decline a friend request, or remove a friend", a.Graph.Unfriend)
-	register(a, account, huma.Operation{
+	a.relationAction("write:follows", http.MethodDelete, "unfriend", "friends", tags,
+		"Withdraw or decline a friend request, or remove a friend", a.Graph.Unfriend)
+	register(a, account.scoped("read:follows"), huma.Operation{
 		OperationID: "list-friend-requests", Method: http.MethodGet, Path: "/v1/users/{user}/friend-requests", Tags: tags,
 		Summary: "List your pending friend requests", Errors: []int{http.StatusForbidden},
 	}, func(ctx context.Context, in *struct {
@@ -139,14 +153,14 @@ func (a *api) friendRoutes() {
 	}) (*pageReply[social.User], error) {
 		return page(a.Graph.Requests(ctx, viewer(ctx), in.User, in.Direction, in.pageRequest()))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:follows"), huma.Operation{
 		OperationID: "get-relation", Method: http.MethodGet, Path: "/v1/users/{user}/relations/{other}", Tags: tags,
 		Summary: "Get your relationship with another account", Errors: []int{http.StatusForbidden},
 	}, func(ctx context.Context, in *PairInput) (*relationReply, error) {
 		r, err := a.Graph.Relation(ctx, viewer(ctx), in.User, in.Other)
 		return &relationReply{r}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:follows"), huma.Operation{
 		OperationID: "list-relations", Method: http.MethodGet, Path: "/v1/users/relations", Tags: tags,
 		Summary: "Get your relationships with several accounts",
 	}, func(ctx context.Context, _ *AccountIDs) (*pageReply[social.Related], error) {
@@ -174,22 +188,26 @@ func (a *api) befriend(ctx context.Context, in *struct {
 
 func (a *api) blockRoutes() {
 	tags := []string{"blocks"}
-	a.relationAction(http.MethodPut, "block", "blocks", tags, "Block an account: remove follows and friendship, and hide each other's posts", a.Graph.Block)
-	a.relationAction(http.MethodDelete, "unblock", "blocks", tags, "Unblock an account; follows and friendship are not restored", a.Graph.Unblock)
-	a.relationAction(http.MethodPut, "mute", "mutes", tags, "Mute an account: hide it from your timelines, notifications, searches, streams and threads", a.Graph.Mute)
-	relationSetting(a, http.MethodPut, "set-mute-options", "mutes/{other}/options", tags, "Mute an account for a while, or except for its notifications",
+	a.relationAction("write:blocks", http.MethodPut, "block", "blocks", tags,
+		"Block an account: remove follows and friendship, and hide each other's posts", a.Graph.Block)
+	a.relationAction("write:blocks", http.MethodDelete, "unblock", "blocks", tags,
+		"Unblock an account; follows and friendship are not restored", a.Graph.Unblock)
+	a.relationAction("write:mutes", http.MethodPut, "mute", "mutes", tags,
+		"Mute an account: hide it from your timelines, notifications, searches, streams and threads", a.Graph.Mute)
+	relationSetting(a, "write:mutes", http.MethodPut, "set-mute-options", "mutes/{other}/options", tags,
+		"Mute an account for a while, or except for its notifications",
 		"Muting again, with or without options, replaces them.", a.Graph.MuteWith)
-	a.relationAction(http.MethodDelete, "unmute", "mutes", tags, "Unmute an account", a.Graph.Unmute)
-	a.privateRelation("blocks", tags, "List the accounts that you block", a.Graph.Blocks)
-	a.privateRelation("mutes", tags, "List the accounts that you mute", a.Graph.Mutes)
-	register(a, account, huma.Operation{
+	a.relationAction("write:mutes", http.MethodDelete, "unmute", "mutes", tags, "Unmute an account", a.Graph.Unmute)
+	a.privateRelation("read:blocks", "blocks", tags, "List the accounts that you block", a.Graph.Blocks)
+	a.privateRelation("read:mutes", "mutes", tags, "List the accounts that you mute", a.Graph.Mutes)
+	register(a, account.scoped("read:filters"), huma.Operation{
 		OperationID: "get-muted-words", Method: http.MethodGet, Path: "/v1/users/{user}/muted-words", Tags: tags,
 		Summary: "Get your muted words", Errors: []int{http.StatusForbidden},
 	}, func(ctx context.Context, in *UserInput) (*bodyReply[apitypes.MutedWords], error) {
 		words, err := a.Users.MutedWords(ctx, viewer(ctx), in.User)
 		return with(apitypes.MutedWords{Words: words}, err)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:filters"), huma.Operation{
 		OperationID: "mute-words", Method: http.MethodPut, Path: "/v1/users/{user}/muted-words", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Set your muted words: hide posts that contain or quote them from your timelines, searches, notifications, streams and threads",
 	}, func(ctx context.Context, in *struct {

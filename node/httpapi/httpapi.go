@@ -27,7 +27,8 @@ import (
 	"grapevine/services/transfer/takeover/oldids"
 )
 
-//go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent|TestTheClientSpeaksEveryRoute|TestTheTableOfRoutes -update .
+//go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent|TestTheClientSpeaksEveryRoute|TestTheTableOfRoutes
+// -update .
 
 // Config configures the API. The services, from Users to Inspector, Gateway and Encoder are required.
 type Config struct {
@@ -112,7 +113,7 @@ type api struct {
 	http.Handler // the gateway's, which calls Serve
 
 	mux       *http.ServeMux
-	needs     map[string]access // by pattern; routes that check no token may be missing
+	declared  map[string]route // by pattern
 	huma      huma.API
 	lazy      *lazyMux
 	setUp     func()                 // registers the routes on the first request, because that takes longer than the rest of node startup
@@ -126,7 +127,7 @@ type api struct {
 // New returns the handler of a node's HTTP API.
 func New(c Config) (http.Handler, error) {
 	c.Log, c.Metrics = cmp.Or(c.Log, slog.Default()), cmp.Or(c.Metrics, prometheus.NewRegistry())
-	a := &api{Config: c, seals: newSeals(c.Secrets), mux: http.NewServeMux(), needs: map[string]access{}}
+	a := &api{Config: c, seals: newSeals(c.Secrets), mux: http.NewServeMux(), declared: map[string]route{}}
 	exactNames()
 	a.lazy = &lazyMux{ServeMux: a.mux}
 	a.huma = humago.New(a.lazy, a.humaConfig())
@@ -209,7 +210,7 @@ func (a *api) routes() {
 	if a.Faults != nil {
 		a.faultRoutes()
 	}
-	a.mux.HandleFunc("/", a.noRoute)
+	a.handle("/", anyone.with(open, takesUpTo(0)), a.noRoute)
 }
 
 // noRoute handles requests that match no other pattern: a view of the console, a CORS preflight, 405 if

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -82,19 +81,12 @@ type (
 
 const (
 	queuesPath = "/v1/queues/"
-	leaseEnd   = "/lease"
 
 	jobHelp = "An accepted job runs at least once, even if nodes fail. A worker leases the job, does the work, and completes it. If the worker fails it " +
 		"or the lease expires, it is retried with exponential backoff: 1 s, tripling after each attempt, up to 6 h. After its last attempt " +
 		"a job is dead, and can be retried manually for 30 days. The latest 10,000 completed jobs of a queue are kept for a day. A job can " +
 		"run twice: a worker can lose its connection before completing it, and both sides of a network split can lease it. "
 )
-
-// isLease reports whether a request leases jobs, which it may wait for as long as its client
-// chooses.
-func isLease(r *http.Request) bool {
-	return r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, queuesPath) && strings.HasSuffix(r.URL.Path, leaseEnd)
-}
 
 func (a *api) jobRoutes() {
 	tags := []string{"jobs"}
@@ -126,8 +118,8 @@ func (a *api) jobRoutes() {
 		}
 		return whole(a.Jobs.AddBatch(ctx, viewer(ctx), in.Queue, in.Once, jobs))
 	})
-	register(a, worker, huma.Operation{
-		OperationID: "lease-jobs", Method: http.MethodPost, Path: queuesPath + "{queue}" + leaseEnd, Tags: tags,
+	register(a, worker.with(waits(social.MaxLeaseWait*time.Second)), huma.Operation{
+		OperationID: "lease-jobs", Method: http.MethodPost, Path: queuesPath + "{queue}/lease", Tags: tags,
 		Summary: "Lease jobs, waiting for them if necessary",
 		Description: "Returns as soon as a job is available, possibly with fewer than `max`. If there is none after `wait` seconds, `items` is empty; try " +
 			"again. At most 10,000 jobs of a queue can be leased at once.",

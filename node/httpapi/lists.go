@@ -43,7 +43,7 @@ type (
 
 func (a *api) listRoutes() {
 	tags := []string{"lists"}
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:lists"), huma.Operation{
 		OperationID: "create-list", Method: http.MethodPost, Path: "/v1/lists", Tags: tags,
 		Summary: "Create a private list of accounts", DefaultStatus: http.StatusCreated,
 		Description: "An account can have at most 100 lists (409).",
@@ -55,7 +55,7 @@ func (a *api) listRoutes() {
 		l, err := a.Lists.Create(ctx, viewer(ctx), in.Body)
 		return &createListReply{"/v1/lists/" + l.ID, l}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:lists"), huma.Operation{
 		OperationID: "list-lists", Method: http.MethodGet, Path: "/v1/lists", Tags: tags, Errors: []int{http.StatusNotFound},
 		Summary: "List your lists, oldest first",
 	}, func(ctx context.Context, in *struct {
@@ -67,14 +67,14 @@ func (a *api) listRoutes() {
 		}
 		return page(a.Lists.List(ctx, viewer(ctx), in.pageRequest()))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:lists"), huma.Operation{
 		OperationID: "get-list", Method: http.MethodGet, Path: "/v1/lists/{id}", Tags: tags,
 		Summary: "Get one of your lists",
 	}, func(ctx context.Context, in *ListInput) (*listReply, error) {
 		l, err := a.Lists.Get(ctx, viewer(ctx), in.ID)
 		return &listReply{l}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:lists"), huma.Operation{
 		OperationID: "rename-list", Method: http.MethodPatch, Path: "/v1/lists/{id}", Tags: tags,
 		Summary: "Change the title or settings of one of your lists",
 	}, func(ctx context.Context, in *struct {
@@ -84,7 +84,7 @@ func (a *api) listRoutes() {
 		l, err := a.Lists.Update(ctx, viewer(ctx), in.ID, in.Body)
 		return &listReply{l}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:lists"), huma.Operation{
 		OperationID: "delete-list", Method: http.MethodDelete, Path: "/v1/lists/{id}", Tags: tags,
 		Summary: "Delete one of your lists", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *ListInput) (*struct{}, error) {
@@ -94,7 +94,7 @@ func (a *api) listRoutes() {
 }
 
 func (a *api) listMemberRoutes(tags []string) {
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:lists"), huma.Operation{
 		OperationID: "list-list-members", Method: http.MethodGet, Path: "/v1/lists/{id}/members", Tags: tags,
 		Summary: "List the accounts in one of your lists",
 	}, func(ctx context.Context, in *struct {
@@ -110,7 +110,7 @@ func (a *api) listMemberRoutes(tags []string) {
 		{http.MethodPut, "add-to-list", "Add an account to one of your lists", a.Lists.Add},
 		{http.MethodDelete, "remove-from-list", "Remove an account from one of your lists", a.Lists.Remove},
 	} {
-		register(a, account, huma.Operation{
+		register(a, account.scoped("write:lists"), huma.Operation{
 			OperationID: action.id, Method: action.method, Path: "/v1/lists/{id}/members/{user}", Tags: tags,
 			Summary: action.summary, DefaultStatus: http.StatusNoContent,
 			Description: "A list can have at most 1,000 members (409). The account is not notified.",
@@ -118,7 +118,7 @@ func (a *api) listMemberRoutes(tags []string) {
 			return nil, action.do(ctx, viewer(ctx), in.ID, in.User)
 		})
 	}
-	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
+	register(a, account.scoped("read:lists", prefersHome), replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "list-timeline", Method: http.MethodGet, Path: "/v1/timelines/lists/{id}", Tags: []string{"timelines"},
 		Summary:     "List the posts of the accounts in one of your lists, newest first",
 		Description: "Includes the posts that you can see, whether or not you follow the accounts, with replies as the list's replies_policy says. " + directions,

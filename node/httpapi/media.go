@@ -8,7 +8,6 @@ import (
 	"mime/multipart"
 	"net/http"
 	"reflect"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -38,7 +37,7 @@ func (a *api) mediaRoutes() {
 	}
 	binary := &huma.Schema{Type: huma.TypeString, Format: "binary"}
 	description := &huma.Schema{Type: huma.TypeString, Description: "Alt text, up to 10,000 characters."}
-	a.stream(account, a.uploadMedia, huma.Operation{
+	a.stream(account.scoped("write:media", takesUpload), a.uploadMedia, huma.Operation{
 		OperationID: "upload-media", Method: http.MethodPost, Path: "/v1/media", Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Upload an image, video or audio file for a post",
 		Description: "Send a multipart form with a `file` part, or the raw bytes. Then put the ID in a post's `media`. Uploads that are not attached to a " +
@@ -56,14 +55,14 @@ func (a *api) mediaRoutes() {
 		}},
 		Responses: map[string]*huma.Response{"201": {Description: "Uploaded.", Content: map[string]*huma.MediaType{"application/json": schemaOf(reflect.TypeFor[social.Media]())}}},
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:media"), huma.Operation{
 		OperationID: "get-media", Method: http.MethodGet, Path: "/v1/media/{id}", Tags: tags,
 		Summary: "Get one of your uploads",
 	}, func(ctx context.Context, in *MediaInput) (*mediaReply, error) {
 		m, err := a.Media.Get(ctx, viewer(ctx), in.ID)
 		return &mediaReply{m}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:media"), huma.Operation{
 		OperationID: "describe-media", Method: http.MethodPatch, Path: "/v1/media/{id}", Tags: tags,
 		Summary: "Change the description, focal point or thumbnail of an upload, even after it is posted",
 	}, func(ctx context.Context, in *struct {
@@ -73,7 +72,7 @@ func (a *api) mediaRoutes() {
 		m, err := a.Media.Update(ctx, viewer(ctx), in.ID, in.Body)
 		return &mediaReply{m}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:media"), huma.Operation{
 		OperationID: "delete-media", Method: http.MethodDelete, Path: "/v1/media/{id}", Tags: tags,
 		Summary: "Delete an upload that is not attached to a post", DefaultStatus: http.StatusNoContent,
 		Description: "To delete an attached upload, edit or delete its post.",
@@ -82,15 +81,16 @@ func (a *api) mediaRoutes() {
 	})
 	for _, place := range []media.Place{media.Avatar, media.Header} {
 		path := "/v1/users/{user}/" + place.Name
-		a.stream(account, func(x *exchange) error { return a.setPicture(x, place) }, huma.Operation{
-			OperationID: "set-" + place.Name, Method: http.MethodPut, Path: path, Tags: []string{"users"},
-			Summary:     "Upload the " + place.Name + " of your profile",
-			Description: "Send the raw image, or a multipart form with a `file` part. The image is resized, and your account's `" + place.Name + "` is set to its path.",
-			Parameters:  []*huma.Param{{Name: "user", In: "path", Required: true, Description: "A user ID, an @name, or me.", Schema: &huma.Schema{Type: huma.TypeString}}},
-			RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{"application/octet-stream": {Schema: binary}}},
-			Responses:   map[string]*huma.Response{"200": {Description: "Your account.", Content: map[string]*huma.MediaType{"application/json": schemaOf(reflect.TypeFor[social.User]())}}},
-		})
-		register(a, account, huma.Operation{
+		a.stream(account.scoped("write:accounts", takesUpload), func(x *exchange) error { return a.setPicture(x, place) },
+			huma.Operation{
+				OperationID: "set-" + place.Name, Method: http.MethodPut, Path: path, Tags: []string{"users"},
+				Summary:     "Upload the " + place.Name + " of your profile",
+				Description: "Send the raw image, or a multipart form with a `file` part. The image is resized, and your account's `" + place.Name + "` is set to its path.",
+				Parameters:  []*huma.Param{{Name: "user", In: "path", Required: true, Description: "A user ID, an @name, or me.", Schema: &huma.Schema{Type: huma.TypeString}}},
+				RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{"application/octet-stream": {Schema: binary}}},
+				Responses:   map[string]*huma.Response{"200": {Description: "Your account.", Content: map[string]*huma.MediaType{"application/json": schemaOf(reflect.TypeFor[social.User]())}}},
+			})
+		register(a, account.scoped("write:accounts"), huma.Operation{
 			OperationID: "remove-" + place.Name, Method: http.MethodDelete, Path: path, Tags: []string{"users"},
 			Summary: "Remove the " + place.Name + " of your profile", DefaultStatus: http.StatusNoContent,
 		}, func(ctx context.Context, in *UserInput) (*struct{}, error) {
@@ -101,13 +101,6 @@ func (a *api) mediaRoutes() {
 			return nil, a.Media.RemovePicture(ctx, viewer(ctx), u, place)
 		})
 	}
-}
-
-// isMediaUpload reports whether the body of a request is an image, video or audio file.
-func isMediaUpload(r *http.Request) bool {
-	return r.Method == http.MethodPost && r.URL.Path == "/v1/media" ||
-		r.Method == http.MethodPut && (isCommunityImage(r.URL.Path) || strings.HasPrefix(r.URL.Path, emojiPath+"/") ||
-			strings.HasSuffix(r.URL.Path, "/avatar") || strings.HasSuffix(r.URL.Path, "/header"))
 }
 
 func (a *api) uploadMedia(x *exchange) error {

@@ -66,31 +66,34 @@ func moderationOp(id, method, path, summary string) huma.Operation {
 
 func (a *api) reportRoutes() {
 	tags := []string{"moderation"}
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:reports", rateLimited), huma.Operation{
 		OperationID: "report", Method: http.MethodPost, Path: "/v1/reports", Tags: tags, DefaultStatus: http.StatusCreated, Errors: []int{http.StatusNotFound},
 		Summary:     "Report an account, or anything that it has published, to the moderators",
 		Description: "The account is not told who reported it. If you already have an open report about the same thing, that report is returned.",
 	}, func(ctx context.Context, in *struct{ Body social.NewReport }) (*bodyReply[social.Report], error) {
 		return with(a.Publishing.Report(ctx, viewer(ctx), in.Body))
 	})
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("write:reports", open, slow), huma.Operation{
 		OperationID: "appeal", Method: http.MethodPost, Path: "/v1/appeals", Tags: tags, DefaultStatus: http.StatusCreated, Errors: []int{http.StatusNotFound},
 		Summary:     "Appeal a moderator's action; each can be appealed once",
 		Description: "Send your token and `action`. A suspended account has no token: send `username` and `password` instead.",
 	}, a.appeal)
-	register(a, accountOrOperator, moderationOp("list-reports", http.MethodGet, "reports", "List reports, appeals, held posts and pending sign-ups, newest first, except reports about you"),
+	register(a, accountOrOperator.scoped("admin:read:reports"), moderationOp("list-reports", http.MethodGet, "reports",
+		"List reports, appeals, held posts and pending sign-ups, newest first, except reports about you"),
 		func(ctx context.Context, in *struct {
 			Paging
 			State string `query:"state" enum:"open,resolved" default:"open"`
 		}) (*gatheredReply[social.Report], error) {
 			return gathered(a.Moderation.Reports(ctx, viewer(ctx), in.State, in.pageRequest()))
 		})
-	register(a, accountOrOperator, moderationOp("count-reports", http.MethodGet, "queue", "Count the open reports, up to 100"),
+	register(a, accountOrOperator.scoped("admin:read:reports"),
+		moderationOp("count-reports", http.MethodGet, "queue", "Count the open reports, up to 100"),
 		func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
 			open, _, err := a.Moderation.Reports(ctx, viewer(ctx), social.ReportOpen, social.PageRequest{Limit: social.MaxUnread})
 			return &unreadReply{apitypes.Unread{Count: len(open.Items)}}, err
 		})
-	register(a, accountOrOperator, moderationOp("moderate", http.MethodPost, "actions", "Act on a post, account or report; the user is told the action and reason, but not the moderator"),
+	register(a, accountOrOperator.scoped("admin:write", slow), moderationOp("moderate", http.MethodPost, "actions",
+		"Act on a post, account or report; the user is told the action and reason, but not the moderator"),
 		func(ctx context.Context, in *struct {
 			Repeatable
 			Body social.NewAction
@@ -98,13 +101,14 @@ func (a *api) reportRoutes() {
 			in.Body.Key = in.Key
 			return with(a.Moderation.Act(ctx, viewer(ctx), in.Body))
 		})
-	register(a, accountOrOperator, moderationOp("list-actions", http.MethodGet, "log", "List the audit log, newest first"),
+	register(a, accountOrOperator.scoped("admin:read"),
+		moderationOp("list-actions", http.MethodGet, "log", "List the audit log, newest first"),
 		func(ctx context.Context, in *Paging) (*gatheredReply[social.Action], error) {
 			return gathered(a.Moderation.Log(ctx, viewer(ctx), in.pageRequest()))
 		})
 	members := moderationOp("inspect-users", http.MethodGet, "users", "List or search all accounts, newest first, including suspended and pending ones")
 	members.Description = "A page looks at about 2,000 accounts, so it can be short or empty and still have a `next`."
-	register(a, accountOrOperator, members, func(ctx context.Context, in *struct {
+	register(a, accountOrOperator.scoped("admin:read:accounts"), members, func(ctx context.Context, in *struct {
 		Paging
 		Name   string `query:"q" maxLength:"321" doc:"A part of the username or the display name. The account with exactly this username comes first."`
 		State  string `query:"state" enum:"active,pending,silenced,suspended,disabled,sensitive" doc:"active: neither pending nor suspended."`
@@ -114,11 +118,14 @@ func (a *api) reportRoutes() {
 		q := social.MemberQuery{Name: in.Name, State: in.State, Role: social.Role(in.Role), Remote: in.Origin == "remote"}
 		return gathered(a.Moderation.Members(ctx, viewer(ctx), q, in.pageRequest()))
 	})
-	register(a, accountOrOperator, moderationOp("inspect-user", http.MethodGet, "users/{user}", "Get an account, even if it is suspended or awaiting approval"),
+	register(a, accountOrOperator.scoped("admin:read:accounts"), moderationOp("inspect-user", http.MethodGet,
+		"users/{user}", "Get an account, even if it is suspended or awaiting approval"),
 		func(ctx context.Context, in *UserInput) (*bodyReply[social.User], error) {
 			return with(a.Moderation.User(ctx, viewer(ctx), in.User))
 		})
-	register(a, accountOrOperator, replies[social.Page[social.Post]](a, moderationOp("inspect-posts", http.MethodGet, "users/{user}/posts", "List an account's posts, newest first, even if it is silenced or suspended")),
+	register(a, accountOrOperator.scoped("admin:read:accounts"),
+		replies[social.Page[social.Post]](a, moderationOp("inspect-posts", http.MethodGet, "users/{user}/posts",
+			"List an account's posts, newest first, even if it is silenced or suspended")),
 		func(ctx context.Context, in *RelationInput) (*rawReply, error) {
 			u, err := a.Moderation.User(ctx, viewer(ctx), in.User)
 			if err != nil {
@@ -133,7 +140,7 @@ func (a *api) reportRoutes() {
 		}) (*bodyReply[social.ResetCode], error) {
 			return with(a.Moderation.Reset(ctx, viewer(ctx), in.User, in.TwoFactor))
 		})
-	register(a, accountOrOperator, huma.Operation{
+	register(a, accountOrOperator.scoped("admin:write"), huma.Operation{
 		OperationID: "set-role", Method: http.MethodPut, Path: "/v1/users/{user}/role", Tags: tags, Summary: "Set an account's role (admins and the operator)",
 		Description: "Only the operator can change an admin's role. An admin can step down.",
 	}, func(ctx context.Context, in *struct {
@@ -156,33 +163,40 @@ func (a *api) appeal(ctx context.Context, in *struct{ Body apitypes.Appeal }) (*
 }
 
 func (a *api) ruleRoutes() {
-	register(a, anyone, moderationOp("get-settings", http.MethodGet, "settings", "Get who can read and sign up, and the limits for new accounts (public)"),
+	register(a, anyone.with(open), moderationOp("get-settings", http.MethodGet, "settings",
+		"Get who can read and sign up, and the limits for new accounts (public)"),
 		func(ctx context.Context, _ *struct{}) (*bodyReply[social.Settings], error) {
 			return with(a.Moderation.Settings(ctx))
 		})
-	register(a, accountOrOperator, moderationOp("change-settings", http.MethodPatch, "settings", "Change who can read and sign up, and the limits for new accounts (admins)"),
+	register(a, accountOrOperator.scoped("admin:write"), moderationOp("change-settings", http.MethodPatch, "settings",
+		"Change who can read and sign up, and the limits for new accounts (admins)"),
 		func(ctx context.Context, in *struct{ Body social.SettingsPatch }) (*bodyReply[social.Settings], error) {
 			return with(a.Moderation.Configure(ctx, viewer(ctx), in.Body))
 		})
-	register(a, accountOrOperator, moderationOp("list-filters", http.MethodGet, "filters", "List the words and links that are blocked or held for review"),
+	register(a, accountOrOperator.scoped("admin:read"), moderationOp("list-filters", http.MethodGet, "filters",
+		"List the words and links that are blocked or held for review"),
 		func(ctx context.Context, _ *struct{}) (*pageReply[social.Filter], error) {
 			return whole(a.Moderation.Filters(ctx, viewer(ctx)))
 		})
-	register(a, accountOrOperator, moderationOp("add-filter", http.MethodPost, "filters", "Block words or links, or hold posts with them for review"),
+	register(a, accountOrOperator.scoped("admin:write"),
+		moderationOp("add-filter", http.MethodPost, "filters", "Block words or links, or hold posts with them for review"),
 		func(ctx context.Context, in *struct{ Body social.NewFilter }) (*bodyReply[social.Filter], error) {
 			return with(a.Moderation.AddFilter(ctx, viewer(ctx), in.Body))
 		})
-	register(a, accountOrOperator, moderationOp("remove-filter", http.MethodDelete, "filters/{id}", "Remove a filter"),
+	register(a, accountOrOperator.scoped("admin:write"),
+		moderationOp("remove-filter", http.MethodDelete, "filters/{id}", "Remove a filter"),
 		func(ctx context.Context, in *struct {
 			ID string `path:"id" maxLength:"64" doc:"The ID of a filter."`
 		}) (*struct{}, error) {
 			return nil, a.Moderation.RemoveFilter(ctx, viewer(ctx), in.ID)
 		})
-	register(a, accountOrOperator, moderationOp("list-invites", http.MethodGet, "invites", "List invitations, newest first"),
+	register(a, accountOrOperator.scoped("admin:write"),
+		moderationOp("list-invites", http.MethodGet, "invites", "List invitations, newest first"),
 		func(ctx context.Context, in *Paging) (*gatheredReply[social.Invite], error) {
 			return gathered(a.Moderation.Invites(ctx, viewer(ctx), in.pageRequest()))
 		})
-	register(a, accountOrOperator, moderationOp("invite", http.MethodPost, "invites", "Create an invitation with a use limit and an expiry"),
+	register(a, accountOrOperator.scoped("admin:write"),
+		moderationOp("invite", http.MethodPost, "invites", "Create an invitation with a use limit and an expiry"),
 		func(ctx context.Context, in *struct {
 			Repeatable
 			Body social.NewInvite
@@ -190,7 +204,8 @@ func (a *api) ruleRoutes() {
 			in.Body.Key = in.Key
 			return with(a.Moderation.Invite(ctx, viewer(ctx), in.Body))
 		})
-	register(a, accountOrOperator, moderationOp("end-invite", http.MethodDelete, "invites/{code}", "Revoke an invitation"),
+	register(a, accountOrOperator.scoped("admin:write"),
+		moderationOp("end-invite", http.MethodDelete, "invites/{code}", "Revoke an invitation"),
 		func(ctx context.Context, in *CodeInput) (*struct{}, error) {
 			return nil, a.Moderation.EndInvite(ctx, viewer(ctx), in.Code)
 		})

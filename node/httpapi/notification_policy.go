@@ -21,13 +21,13 @@ type NotificationPolicies interface {
 }
 
 func (a *api) notificationPolicyRoutes(tags []string) {
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:notifications"), huma.Operation{
 		OperationID: "get-notification-policy", Method: http.MethodGet, Path: "/v1/notifications/policy", Tags: tags,
 		Summary: "Get your notification policy",
 	}, func(ctx context.Context, _ *struct{}) (*bodyReply[social.NotificationPolicy], error) {
 		return with(a.Notifications.Policy(ctx, viewer(ctx)))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications"), huma.Operation{
 		OperationID: "set-notification-policy", Method: http.MethodPatch, Path: "/v1/notifications/policy", Tags: tags,
 		Summary: "Change your notification policy",
 		Description: "For each group of senders, choose `accept`, `filter` (set aside until you accept the sender) or `drop`. If several rules match, the strictest " +
@@ -35,7 +35,7 @@ func (a *api) notificationPolicyRoutes(tags []string) {
 	}, func(ctx context.Context, in *struct{ Body social.NotificationPolicy }) (*bodyReply[social.NotificationPolicy], error) {
 		return with(a.Notifications.SetPolicy(ctx, viewer(ctx), in.Body))
 	})
-	register(a, account, replies[apitypes.NotificationPage](a, huma.Operation{
+	register(a, account.scoped("read:notifications"), replies[apitypes.NotificationPage](a, huma.Operation{
 		OperationID: "list-filtered-notifications", Method: http.MethodGet, Path: "/v1/notifications/filtered", Tags: tags,
 		Summary: "List the notifications that your policy has filtered, newest first",
 	}), func(ctx context.Context, in *struct{ Paging }) (*rawReply, error) {
@@ -52,7 +52,7 @@ func (a *api) notificationRequestRoutes(tags []string) {
 	type request struct {
 		ID string `path:"id" maxLength:"64" doc:"The ID of one of your notification requests."`
 	}
-	register(a, account, replies[social.Page[social.NotificationRequest]](a, huma.Operation{
+	register(a, account.scoped("read:notifications"), replies[social.Page[social.NotificationRequest]](a, huma.Operation{
 		OperationID: "list-notification-requests", Method: http.MethodGet, Path: "/v1/notifications/requests", Tags: tags,
 		Summary:     "List your notification requests, newest first",
 		Description: "There is one for each account whose mentions, replies or quotes your policy has filtered.",
@@ -63,14 +63,14 @@ func (a *api) notificationRequestRoutes(tags []string) {
 		}
 		return marshalPage(&p, &p)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications"), huma.Operation{
 		OperationID: "accept-notification-request", Method: http.MethodPost, Path: "/v1/notifications/requests/{id}/accept", Tags: tags,
 		Summary: "Accept a notification request", DefaultStatus: http.StatusNoContent,
 		Description: "The sender's filtered notifications join the others, and your policy no longer applies to the sender. A block undoes this.",
 	}, func(ctx context.Context, in *request) (*struct{}, error) {
 		return nil, a.Notifications.AcceptRequests(ctx, viewer(ctx), in.ID)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications"), huma.Operation{
 		OperationID: "dismiss-notification-request", Method: http.MethodDelete, Path: "/v1/notifications/requests/{id}", Tags: tags,
 		Summary: "Dismiss a notification request and its sender's filtered notifications", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *request) (*struct{}, error) {

@@ -45,18 +45,18 @@ const channelHelp = "A channel name has 1 to 64 characters of a-z, 0-9, period, 
 
 func (a *api) notificationRoutes() {
 	tags := []string{"notifications"}
-	register(a, account, replies[apitypes.NotificationPage](a, huma.Operation{
+	register(a, account.scoped("read:notifications", prefersHome), replies[apitypes.NotificationPage](a, huma.Operation{
 		OperationID: "list-notifications", Method: http.MethodGet, Path: "/v1/notifications", Tags: tags,
 		Summary: "List your notifications, newest first", Description: notificationHelp,
 	}), a.notifications)
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:notifications"), huma.Operation{
 		OperationID: "count-unread", Method: http.MethodGet, Path: "/v1/notifications/unread", Tags: tags,
 		Summary: "Count your unread notifications, up to 100",
 	}, func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
 		n, err := a.Notifications.Unread(ctx, viewer(ctx))
 		return &unreadReply{apitypes.Unread{Count: n}}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications"), huma.Operation{
 		OperationID: "read-notifications", Method: http.MethodPost, Path: "/v1/notifications/read", Tags: tags,
 		Summary: "Mark notifications as read on all your devices", DefaultStatus: http.StatusNoContent,
 		Description: "Marks everything up to the given notification. Notifications that arrive afterwards are unread, whatever their timestamp. An ID beyond " +
@@ -64,7 +64,7 @@ func (a *api) notificationRoutes() {
 	}, func(ctx context.Context, in *struct{ Body apitypes.ReadUpTo }) (*struct{}, error) {
 		return nil, a.Notifications.Read(ctx, viewer(ctx), in.Body.UpTo)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications"), huma.Operation{
 		OperationID: "dismiss-notification", Method: http.MethodDelete, Path: "/v1/notifications/{id}", Tags: tags,
 		Summary: "Dismiss a notification", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *struct {
@@ -72,7 +72,7 @@ func (a *api) notificationRoutes() {
 	}) (*struct{}, error) {
 		return nil, a.Notifications.Dismiss(ctx, viewer(ctx), in.ID)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications"), huma.Operation{
 		OperationID: "clear-notifications", Method: http.MethodDelete, Path: "/v1/notifications", Tags: tags,
 		Summary: "Dismiss all your notifications, or a group of them", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *struct {
@@ -87,13 +87,13 @@ func (a *api) notificationRoutes() {
 }
 
 func (a *api) markerRoutes(tags []string) {
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:statuses"), huma.Operation{
 		OperationID: "get-markers", Method: http.MethodGet, Path: "/v1/markers", Tags: tags,
 		Summary: "Get your read markers for home and notifications",
 	}, func(ctx context.Context, _ *struct{}) (*bodyReply[social.Markers], error) {
 		return with(a.Notifications.Markers(ctx, viewer(ctx)))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:statuses"), huma.Operation{
 		OperationID: "set-marker", Method: http.MethodPut, Path: "/v1/markers/{timeline}", Tags: tags,
 		Summary:     "Set a read marker, for all your devices",
 		Description: "Setting the marker of `notifications` is the same as `POST /v1/notifications/read`, so it never moves back.",
@@ -106,14 +106,14 @@ func (a *api) markerRoutes(tags []string) {
 }
 
 func (a *api) preferenceRoutes(tags []string) {
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:notifications"), huma.Operation{
 		OperationID: "get-notification-preferences", Method: http.MethodGet, Path: "/v1/notifications/preferences", Tags: tags,
 		Summary: "Get your notification preferences",
 	}, func(ctx context.Context, _ *struct{}) (*preferencesReply, error) {
 		p, err := a.Notifications.Preferences(ctx, viewer(ctx))
 		return &preferencesReply{p}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications"), huma.Operation{
 		OperationID: "set-notification-preferences", Method: http.MethodPatch, Path: "/v1/notifications/preferences", Tags: tags,
 		Summary: "Change your notification preferences",
 		Description: "For each kind, choose `all`, `following` (only from accounts that you follow) or `off`. Changes apply immediately, including to " +
@@ -128,12 +128,12 @@ func (a *api) preferenceRoutes(tags []string) {
 
 func (a *api) channelRoutes() {
 	tags := []string{"channels"}
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:notifications", rateLimited), huma.Operation{
 		OperationID: "publish", Method: http.MethodPost, Path: "/v1/notifications", Tags: tags,
 		Summary: "Send a message to a channel", DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusNotFound},
 		Description: channelHelp + "The message appears in the channel a moment later.",
 	}, a.publish)
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:notifications"), huma.Operation{
 		OperationID: "list-channel", Method: http.MethodGet, Path: "/v1/channels/{channel}", Tags: tags,
 		Summary: "List the messages in a channel, newest first",
 		Description: channelHelp + "The newest 500 messages are kept, for 7 days. " +

@@ -155,29 +155,30 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 // register adds an operation. It is compiled again for each one, so addOperation does all that needs no types.
 //
 //go:noinline
-func register[I, O any](a *api, need access, op huma.Operation, h func(context.Context, *I) (*O, error)) {
-	a.addOperation(need, op, reflect.TypeFor[I](), func(op huma.Operation) { huma.Register(a.huma, op, wrapHandler(h)) })
+func register[I, O any](a *api, d declaration, op huma.Operation, h func(context.Context, *I) (*O, error)) {
+	a.addOperation(d.with(), op, reflect.TypeFor[I](),
+		func(op huma.Operation) { huma.Register(a.huma, op, wrapHandler(h)) })
 }
 
 // addOperation completes an operation's documentation, has its tokens checked, and routes it.
-func (a *api) addOperation(need access, op huma.Operation, input reflect.Type, toHuma func(huma.Operation)) {
+func (a *api) addOperation(rt route, op huma.Operation, input reflect.Type, toHuma func(huma.Operation)) {
 	_, hasBody := input.FieldByName("Body")
 	if op.DefaultStatus == 0 {
 		op.DefaultStatus = http.StatusOK
 	}
 	op.BodyReadTimeout = -1 // the gateway has already read the body
-	scope := documentScope(&op)
-	op.Errors = append(op.Errors, usualErrors(&op, need, hasBody)...)
-	describe(&op, need)
+	documentScope(&op, rt)
+	op.Errors = append(op.Errors, usualErrors(&op, rt, hasBody)...)
+	describe(&op, rt)
 	describeTag(&op)
-	if need != anyone {
-		op.Middlewares = slices.Insert(op.Middlewares, 0, a.authenticate(need, scope))
+	if rt.need != anyone {
+		op.Middlewares = slices.Insert(op.Middlewares, 0, a.authenticate(rt.need, rt.scope))
 	}
 	op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
 		restorePlus(exchangeOf(ctx.Context()).r.URL, ctx.Operation().Parameters)
 		next(ctx)
 	})
-	a.needs[op.Method+" "+op.Path] = need
+	a.declared[op.Method+" "+op.Path] = rt
 	a.lazy.add(op.Method+" "+op.Path, func() { toHuma(op) })
 }
 
@@ -204,16 +205,16 @@ func wrapHandler[I, O any](h func(context.Context, *I) (*O, error)) func(context
 }
 
 // usualErrors returns the error statuses that follow from an operation's properties.
-func usualErrors(op *huma.Operation, need access, hasBody bool) []int {
+func usualErrors(op *huma.Operation, rt route, hasBody bool) []int {
 	statuses := []int{http.StatusInternalServerError, http.StatusServiceUnavailable}
 	if strings.HasPrefix(op.Path, "/v1/") {
 		statuses = append(statuses, http.StatusBadRequest, http.StatusUnprocessableEntity,
 			http.StatusRequestTimeout, http.StatusRequestEntityTooLarge)
-		if need != operator {
+		if rt.need != operator {
 			statuses = append(statuses, http.StatusTooManyRequests)
 		}
 	}
-	if need != anyone || !openRoutes[op.Method+" "+op.Path] {
+	if rt.need != anyone || !rt.isOpen {
 		statuses = append(statuses, http.StatusUnauthorized)
 	}
 	if strings.Contains(op.Path, "{") {
@@ -222,43 +223,36 @@ func usualErrors(op *huma.Operation, need access, hasBody bool) []int {
 	if hasBody {
 		statuses = append(statuses, http.StatusUnsupportedMediaType)
 	}
-	if isWrite(op) && need != operator {
+	if rt.writes(op) && rt.need != operator {
 		statuses = append(statuses, http.StatusForbidden, http.StatusConflict, http.StatusInsufficientStorage)
 	}
 	return statuses
 }
 
-// isWrite reports whether an operation must change rows to succeed. Logging in and renewing a token
-// need not: a token, like a password reset code, is verified by its signature alone.
-func isWrite(op *huma.Operation) bool {
-	reads := []string{"log-in", "renew-session", "ask-for-reset", "export-suspended", "count-auto-delete"}
-	return op.Method != http.MethodGet && !slices.Contains(reads, op.OperationID)
-}
-
-// isPosting reports whether an operation counts as a post of its account.
-func isPosting(op *huma.Operation) bool {
-	return slices.Contains([]string{"create-post", "repost-post", "publish", "report"}, op.OperationID)
+// writes reports whether an operation must change rows to succeed.
+func (rt route) writes(op *huma.Operation) bool {
+	return op.Method != http.MethodGet && !rt.writesNothing
 }
 
 // describe documents the shared parameters, headers and security of an operation.
-func describe(op *huma.Operation, need access) {
+func describe(op *huma.Operation, rt route) {
 	headers := map[string]*huma.Param{
 		apitypes.HeaderSession:   {Ref: "#/components/headers/Session"},
 		apitypes.HeaderRequestID: {Ref: "#/components/headers/RequestID"},
 	}
-	if strings.HasPrefix(op.Path, "/v1/") && need != operator {
+	if strings.HasPrefix(op.Path, "/v1/") && rt.need != operator {
 		op.Parameters = append(op.Parameters, &huma.Param{Ref: "#/components/parameters/Session"})
 		op.Parameters = append(op.Parameters, &huma.Param{Ref: "#/components/parameters/Consistency"})
-		if isWrite(op) {
+		if rt.writes(op) {
 			op.Parameters = append(op.Parameters, &huma.Param{Ref: "#/components/parameters/Durability"})
 			headers[apitypes.HeaderCopies] = &huma.Param{Ref: "#/components/headers/Copies"}
 		}
 	}
-	if isPosting(op) || op.OperationID == "sign-up" {
+	if rt.isRateLimited {
 		headers["RateLimit"] = &huma.Param{Ref: "#/components/headers/RateLimit"}
 		headers["RateLimit-Policy"] = &huma.Param{Ref: "#/components/headers/RateLimitPolicy"}
 	}
-	switch need {
+	switch rt.need {
 	case visitor:
 		op.Security = []map[string][]string{{}, {"account": {}}}
 	case visitorOrOperator:

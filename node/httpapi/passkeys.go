@@ -29,7 +29,7 @@ func (a *api) passkeyRoutes() {
 		all, err := a.Passkeys.Passkeys(ctx, viewer(ctx), in.User)
 		return page(social.Page[social.Passkey]{Items: all}, err)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.with(slow), huma.Operation{
 		OperationID: "get-passkey-options", Method: http.MethodPost, Path: path + "/options", Tags: tags,
 		Summary: "Start to add a passkey: get the options for navigator.credentials.create",
 	}, func(ctx context.Context, in *ProofInput) (*bodyReply[social.WebAuthnOptions], error) {
@@ -44,7 +44,7 @@ func (a *api) passkeyRoutes() {
 	}) (*bodyReply[social.Passkey], error) {
 		return with(a.Passkeys.AddPasskey(ctx, viewer(ctx), in.User, in.Body))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.with(slow), huma.Operation{
 		OperationID: "remove-passkey", Method: http.MethodPost, Path: path + "/{id}/remove", Tags: tags, DefaultStatus: http.StatusNoContent, Summary: "Remove a passkey",
 	}, func(ctx context.Context, in *struct {
 		UserInput
@@ -56,10 +56,12 @@ func (a *api) passkeyRoutes() {
 
 	challenge := loginOp("get-passkey-challenge", "/v1/passkeys/challenges", "Start to use a passkey: get the options for navigator.credentials.get")
 	challenge.Description = "With a username and a password, the key is that account's second factor. Without, it replaces both."
-	register(a, anyone, challenge, func(ctx context.Context, in *struct{ Body social.FirstFactor }) (*bodyReply[social.WebAuthnOptions], error) {
-		return with(a.Passkeys.PasskeyChallenge(ctx, in.Body))
-	})
-	register(a, anyone, loginOp("get-passkey-ticket", "/v1/passkeys/tickets", "Exchange a passkey's answer for a ticket, with which to log in"),
+	register(a, anyone.with(open, slow), challenge,
+		func(ctx context.Context, in *struct{ Body social.FirstFactor }) (*bodyReply[social.WebAuthnOptions], error) {
+			return with(a.Passkeys.PasskeyChallenge(ctx, in.Body))
+		})
+	register(a, anyone.with(open), loginOp("get-passkey-ticket", "/v1/passkeys/tickets",
+		"Exchange a passkey's answer for a ticket, with which to log in"),
 		func(ctx context.Context, in *struct{ Body social.WebAuthnResponse }) (*bodyReply[social.Ticket], error) {
 			return with(a.Passkeys.PasskeyTicket(ctx, in.Body))
 		})

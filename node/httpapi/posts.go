@@ -21,13 +21,13 @@ type postReply struct{ Body social.Post }
 
 func (a *api) postRoutes() {
 	tags := []string{"posts"}
-	register(a, account, replies[social.Post](a, huma.Operation{
+	register(a, account.scoped("write:statuses", rateLimited), replies[social.Post](a, huma.Operation{
 		OperationID: "create-post", Method: http.MethodPost, Path: "/v1/posts", Tags: tags,
 		Summary: "Create a post", DefaultStatus: http.StatusCreated, Responses: a.accepted(),
 		Description: "With `publish_at`, the response is 202 with a job in your queue `" + social.PostsQueue + "`. When it is done, `post` in its `result` is the id of the post. " +
 			"A post that is held for review also returns 202, with a job in `" + social.HeldQueue + "`; you get a notice with the outcome.",
 	}), a.createPost)
-	register(a, visitor, replies[social.Post](a, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), replies[social.Post](a, huma.Operation{
 		OperationID: "get-post", Method: http.MethodGet, Path: "/v1/posts/{id}", Tags: tags,
 		Summary: "Get a post",
 	}), func(ctx context.Context, in *PostInput) (*rawReply, error) {
@@ -38,20 +38,20 @@ func (a *api) postRoutes() {
 		body, err := a.Encoder.encode(post)
 		return raw(body), err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:statuses"), huma.Operation{
 		OperationID: "edit-post", Method: http.MethodPatch, Path: "/v1/posts/{id}", Tags: tags,
 		Summary: "Edit your post",
 		Description: "Hashtags and mentions are updated from the new text: newly mentioned users are notified, and notifications of users no longer " +
 			"mentioned disappear. The recipients of a post never change. Once a poll has a vote, its text and media cannot be changed " +
 			"(409) unless you also send `poll` or `remove_poll`.",
 	}, a.editPost)
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:statuses"), huma.Operation{
 		OperationID: "delete-post", Method: http.MethodDelete, Path: "/v1/posts/{id}", Tags: tags,
 		Summary: "Delete your post", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *PostInput) (*struct{}, error) {
 		return nil, a.Posts.Delete(ctx, viewer(ctx), in.ID)
 	})
-	register(a, visitor, replies[social.Page[social.Post]](a, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "list-user-posts", Method: http.MethodGet, Path: "/v1/users/{user}/posts", Tags: tags,
 		Summary: "List an account's posts and reposts, newest first", Description: directions,
 	}), func(ctx context.Context, in *struct {
@@ -148,9 +148,9 @@ type PartsInput struct {
 const onReposts = "For a repost, this applies to the original post."
 
 func (a *api) markRoutes() {
-	a.mark(http.MethodPut, "like", "Like a post", a.Posts.Like)
-	a.mark(http.MethodDelete, "like", "Remove your like from a post", a.Posts.Unlike)
-	register(a, account, huma.Operation{
+	a.mark("write:favourites", http.MethodPut, "like", "Like a post", a.Posts.Like)
+	a.mark("write:favourites", http.MethodDelete, "like", "Remove your like from a post", a.Posts.Unlike)
+	register(a, account.scoped("write:statuses", rateLimited), huma.Operation{
 		OperationID: "repost-post", Method: http.MethodPut, Path: "/v1/posts/{id}/repost", Tags: []string{"posts"}, DefaultStatus: http.StatusNoContent,
 		Summary: "Repost a public or unlisted post to your followers", Description: onReposts,
 	}, func(ctx context.Context, in *struct {
@@ -159,8 +159,8 @@ func (a *api) markRoutes() {
 	}) (*struct{}, error) {
 		return nil, a.Publishing.RepostAs(ctx, viewer(ctx), in.ID, in.Visibility)
 	})
-	a.mark(http.MethodDelete, "repost", "Remove your repost of a post", a.Posts.Unrepost)
-	register(a, account, huma.Operation{
+	a.mark("write:statuses", http.MethodDelete, "repost", "Remove your repost of a post", a.Posts.Unrepost)
+	register(a, account.scoped("write:statuses"), huma.Operation{
 		OperationID: "vote", Method: http.MethodPut, Path: "/v1/posts/{id}/vote", Tags: []string{"posts"}, DefaultStatus: http.StatusNoContent,
 		Summary: "Vote in the poll of a post", Description: "Each account has one vote, and can change it until the poll ends. Votes are private.",
 	}, func(ctx context.Context, in *struct {
@@ -171,14 +171,14 @@ func (a *api) markRoutes() {
 	})
 	a.markers("likes", "List the accounts that liked a post", a.Posts.Likes)
 	a.markers("reposts", "List the accounts that reposted a post", a.Posts.Reposts)
-	register(a, visitor, replies[social.Thread[social.Post]](a, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), replies[social.Thread[social.Post]](a, huma.Operation{
 		OperationID: "get-thread", Method: http.MethodGet, Path: "/v1/posts/{id}/thread", Tags: []string{"posts"},
 		Summary: "Get a post's thread: its ancestors and replies",
 		Description: "Up to 40 ancestors, the farthest first. The items are the replies, to a depth of 20: each follows the post it replies to, " +
 			"and replies to the same post are in the order they were created. limit and cursor apply to them. " +
 			"A post that you may not see is left out, but not the posts above and below it. A muted one is left out with its replies.",
 	}), a.thread)
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), huma.Operation{
 		OperationID: "get-post-history", Method: http.MethodGet, Path: "/v1/posts/{id}/history", Tags: []string{"posts"},
 		Summary: "List all versions of a post, newest first",
 	}, func(ctx context.Context, in *PartsInput) (*pageReply[social.PostVersion], error) {
@@ -187,20 +187,24 @@ func (a *api) markRoutes() {
 }
 
 func (a *api) collectionRoutes() {
-	a.mark(http.MethodPut, "bookmark", "Bookmark a post privately", a.Posts.Bookmark)
-	a.mark(http.MethodDelete, "bookmark", "Remove your bookmark of a post", a.Posts.Unbookmark)
-	a.mark(http.MethodPut, "mute", "Mute the thread of a post, to get no further notifications about it", a.Posts.MuteThread)
-	a.mark(http.MethodDelete, "mute", "Unmute the thread of a post", a.Posts.UnmuteThread)
-	a.mark(http.MethodPut, "pin", "Pin your post to your profile (up to five)", a.Posts.Pin)
-	a.mark(http.MethodDelete, "pin", "Unpin your post", a.Posts.Unpin)
+	a.mark("write:bookmarks", http.MethodPut, "bookmark", "Bookmark a post privately", a.Posts.Bookmark)
+	a.mark("write:bookmarks", http.MethodDelete, "bookmark", "Remove your bookmark of a post", a.Posts.Unbookmark)
+	a.mark("write:mutes", http.MethodPut, "mute", "Mute the thread of a post, to get no further notifications about it",
+		a.Posts.MuteThread)
+	a.mark("write:mutes", http.MethodDelete, "mute", "Unmute the thread of a post", a.Posts.UnmuteThread)
+	a.mark("write:accounts", http.MethodPut, "pin", "Pin your post to your profile (up to five)", a.Posts.Pin)
+	a.mark("write:accounts", http.MethodDelete, "pin", "Unpin your post", a.Posts.Unpin)
 	listing := func(id, path, summary string) huma.Operation {
 		return replies[social.Page[social.Post]](a, huma.Operation{
 			OperationID: id, Method: http.MethodGet, Path: path, Tags: []string{"posts"}, Summary: summary + ", newest post first",
 		})
 	}
-	register(a, account, listing("list-bookmarks", "/v1/bookmarks", "List your bookmarks"), a.saved(social.MarkBookmark, a.Posts.Bookmarks))
-	register(a, account, listing("list-liked", "/v1/likes", "List the posts that you liked"), a.saved(social.MarkLike, a.Posts.Liked))
-	register(a, visitor, listing("list-pins", "/v1/users/{user}/pins", "List the posts that an account has pinned"), func(ctx context.Context, in *RelationInput) (*rawReply, error) {
+	register(a, account.scoped("read:bookmarks"), listing("list-bookmarks", "/v1/bookmarks", "List your bookmarks"),
+		a.saved(social.MarkBookmark, a.Posts.Bookmarks))
+	register(a, account.scoped("read:favourites"), listing("list-liked", "/v1/likes", "List the posts that you liked"),
+		a.saved(social.MarkLike, a.Posts.Liked))
+	register(a, visitor.scoped("read:statuses"), listing("list-pins", "/v1/users/{user}/pins",
+		"List the posts that an account has pinned"), func(ctx context.Context, in *RelationInput) (*rawReply, error) {
 		return a.pageOfPosts(a.Posts.Pinned(ctx, viewer(ctx), in.User, social.PostFilter{}, in.pageRequest()))
 	})
 }
@@ -223,14 +227,14 @@ func (a *api) saved(mark social.MarkKind, byPost func(context.Context, social.Id
 
 func (a *api) postingDefaultsRoutes() {
 	const path = "/v1/users/{user}/posting-defaults"
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:accounts"), huma.Operation{
 		OperationID: "get-posting-defaults", Method: http.MethodGet, Path: path, Tags: []string{"posts"}, Errors: []int{http.StatusForbidden},
 		Summary:     "Get your defaults for new posts",
 		Description: "They apply to every new post that omits them.",
 	}, func(ctx context.Context, in *UserInput) (*bodyReply[social.PostingDefaults], error) {
 		return with(a.Users.PostingDefaults(ctx, viewer(ctx), in.User))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:accounts"), huma.Operation{
 		OperationID: "set-posting-defaults", Method: http.MethodPatch, Path: path, Tags: []string{"posts"},
 		Summary: "Change your defaults for new posts",
 	}, func(ctx context.Context, in *struct {
@@ -242,7 +246,8 @@ func (a *api) postingDefaultsRoutes() {
 }
 
 // mark registers an operation on a post.
-func (a *api) mark(method, name, summary string, action func(ctx context.Context, who social.Identity, id string) error) {
+func (a *api) mark(scope social.Scope, method, name, summary string,
+	action func(ctx context.Context, who social.Identity, id string) error) {
 	id, description := name+"-post", onReposts
 	if name == "pin" {
 		description = ""
@@ -250,7 +255,7 @@ func (a *api) mark(method, name, summary string, action func(ctx context.Context
 	if method == http.MethodDelete {
 		id = "un" + id
 	}
-	register(a, account, huma.Operation{
+	register(a, account.scoped(scope), huma.Operation{
 		OperationID: id, Method: method, Path: "/v1/posts/{id}/" + name, Tags: []string{"posts"},
 		Summary: summary, Description: description, DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *PostInput) (*struct{}, error) {
@@ -260,7 +265,7 @@ func (a *api) mark(method, name, summary string, action func(ctx context.Context
 
 // markers registers a list of the accounts that liked or reposted a post.
 func (a *api) markers(name, summary string, list func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) {
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:accounts"), huma.Operation{
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/posts/{id}/" + name, Tags: []string{"posts"},
 		Summary: summary, Description: onReposts,
 	}, func(ctx context.Context, in *PartsInput) (*pageReply[social.User], error) {

@@ -18,10 +18,10 @@ const maxProfile = time.Minute
 // pprof` with the token in a header. They are not in the OpenAPI document: their formats
 // are Go's.
 func (a *api) profileRoutes() {
-	a.mux.HandleFunc("GET /debug/pprof/", a.operatorOnly(pprof.Index))
-	a.mux.HandleFunc("GET /debug/pprof/profile", a.operatorOnly(a.profile(pprof.Profile)))
-	a.mux.HandleFunc("GET /debug/pprof/trace", a.operatorOnly(a.profile(pprof.Trace)))
-	a.mux.HandleFunc("GET /debug/pprof/symbol", a.operatorOnly(pprof.Symbol))
+	a.handle("GET /debug/pprof/", operator, a.operatorOnly(pprof.Index))
+	a.handle("GET /debug/pprof/profile", operator, a.operatorOnly(a.profile(pprof.Profile)))
+	a.handle("GET /debug/pprof/trace", operator, a.operatorOnly(a.profile(pprof.Trace)))
+	a.handle("GET /debug/pprof/symbol", operator, a.operatorOnly(pprof.Symbol))
 }
 
 // operatorOnly requires the operator token for a handler that bypasses huma.

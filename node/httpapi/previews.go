@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"net/http"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -13,7 +12,7 @@ import (
 type previewReply struct{ Body social.Preview }
 
 func (a *api) previewRoutes() {
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:statuses", slow), huma.Operation{
 		OperationID: "get-preview", Method: http.MethodGet, Path: "/v1/posts/{id}/preview", Tags: []string{"posts"},
 		Summary: "Get a preview of the first link in a post",
 		Description: "This is the post's `card`, if it gets one. Otherwise, or if the card has not arrived yet, the request waits a few seconds for the cluster to fetch the page. " +
@@ -22,9 +21,4 @@ func (a *api) previewRoutes() {
 		p, err := a.Previews.Of(ctx, viewer(ctx), in.ID)
 		return &previewReply{p}, err
 	})
-}
-
-// isPreview reports whether a request may wait for another website.
-func isPreview(path string) bool {
-	return strings.HasPrefix(path, "/v1/posts/") && strings.HasSuffix(path, "/preview")
 }

@@ -25,21 +25,21 @@ type readinessReply struct{ Body apitypes.Readiness }
 // probeRoutes registers the endpoints for monitoring and the OpenAPI document.
 func (a *api) probeRoutes() {
 	tags := []string{"probes"}
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(open, exempt), huma.Operation{
 		OperationID: "healthz", Method: http.MethodGet, Path: "/healthz", Tags: tags,
 		Summary: "Check that the process is running",
 	}, func(context.Context, *struct{}) (*probeReply, error) {
 		return &probeReply{probe{"ok"}}, nil
 	})
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(open, exempt), huma.Operation{
 		OperationID: "readyz", Method: http.MethodGet, Path: "/readyz", Tags: tags,
 		Summary:     "Check whether the node can serve requests: 503 with the reason if not",
 		Description: "During a rolling restart, call the most recently restarted node with ?for=restart, and continue when it returns 200. Error responses also include the fields of Readiness.",
 		Errors:      []int{http.StatusUnprocessableEntity},
 	}, a.ready)
-	a.plain("/metrics", "Metrics of the node in the Prometheus format", "text/plain",
+	a.plain(anyone.with(open, exempt), "/metrics", "Metrics of the node in the Prometheus format", "text/plain",
 		promhttp.HandlerFor(append(prometheus.Gatherers{a.Metrics}, a.Process...), promhttp.HandlerOpts{ErrorLog: logger{a.Log}}))
-	a.plain("/openapi.json", "This document", "application/json", http.HandlerFunc(a.serveOpenAPI))
+	a.plain(anyone.with(open), "/openapi.json", "This document", "application/json", http.HandlerFunc(a.serveOpenAPI))
 }
 
 // ready returns 503 if the node does not serve or, with ?for=restart, if the next node
@@ -67,8 +67,8 @@ func unready(r apitypes.Readiness, detail string) error {
 }
 
 // plain registers and documents a handler that bypasses huma.
-func (a *api) plain(path, summary, contentType string, h http.Handler) {
-	a.mux.Handle("GET "+path, h)
+func (a *api) plain(rt route, path, summary, contentType string, h http.Handler) {
+	a.handle("GET "+path, rt, h.ServeHTTP)
 	a.huma.OpenAPI().AddOperation(&huma.Operation{
 		OperationID: path[1:], Method: http.MethodGet, Path: path, Summary: summary, Tags: []string{"probes"},
 		Security: []map[string][]string{{}},

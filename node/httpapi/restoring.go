@@ -29,7 +29,7 @@ const (
 
 func (a *api) restoringRoutes() {
 	tags := []string{"cluster"}
-	register(a, operator, huma.Operation{
+	register(a, operator.with(takesUpTo(maxRestoreAccountBody)), huma.Operation{
 		OperationID: "restore-account", Method: http.MethodPost, Path: restoreAccountPath, Tags: tags, Errors: []int{http.StatusConflict},
 		Summary: "Perform a step of restoring one account from a backup",
 		Description: "`grapevine restore --account` finds the rows and sends them. Each step can be repeated. 409 when the name of a deleted account is taken, " +
@@ -37,7 +37,7 @@ func (a *api) restoringRoutes() {
 	}, func(ctx context.Context, in *struct{ Body social.AccountRestore }) (*bodyReply[social.RestoredAccount], error) {
 		return with(a.Restoring.RestoreAccount(ctx, in.Body))
 	})
-	register(a, operator, huma.Operation{
+	register(a, operator.with(takesUpTo(maxRestoreLostBody)), huma.Operation{
 		OperationID: "restore-lost", Method: http.MethodPost, Path: restoreLostPath, Tags: tags,
 		Summary: "Perform a step of restoring the lost partitions from a backup",
 		Description: "`grapevine restore --lost` sends all steps, to one node. The partitions are served after the last. " +

@@ -5,24 +5,22 @@ import (
 	"testing"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/front/console"
 	"grapevine/testnet/routetable"
 )
 
 func TestTheTableOfRoutesIsCurrent(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
-	scopes := map[string]string{}
-	for _, op := range operationsOf(a) {
-		scope, _ := scopeOf(op.OperationID)
-		scopes[op.Method+" "+op.path] = string(scope)
-	}
 	names := strings.Fields("anyone visitor visitorOrOperator account accountOrOperator worker operator application")
 	table := routetable.Table{Front: a}
-	for pattern, need := range a.needs {
-		_, path, _ := strings.Cut(pattern, " ")
-		table.Add(pattern, names[need], scopes[pattern], map[string]bool{
-			"open": openRoutes[pattern], "diagnostic": diagnostics[pattern], "admin-listener": apitypes.IsForOperators(path),
-		})
+	for pattern, rt := range a.declared {
+		_, path, hasMethod := strings.Cut(pattern, " ")
+		if hasMethod && !console.IsFile(path) { // whose names change with each build
+			table.Add(pattern, names[rt.need], string(rt.scope), map[string]bool{
+				"open": rt.isOpen, "diagnostic": rt.isDiagnostic, "admin-listener": apitypes.IsForOperators(path),
+			})
+		}
 	}
 	table.Check(t, *update)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 	"testing"
 
 	"grapevine/node/front/gateway"
@@ -21,18 +20,12 @@ func (scopedTokens) Authenticate(_ context.Context, token string) (social.Identi
 func TestEveryOperationOfAnAccountEnforcesAScope(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil, func(c *gateway.Config) { c.Users = scopedTokens{} })
-	unused := map[string]int{}
-	for _, operations := range scopeOperations {
-		for id := range strings.FieldsSeq(operations) {
-			unused[id]++
-		}
-	}
 	for _, op := range operationsOf(a) {
 		if !slices.ContainsFunc(op.Security, func(s map[string][]string) bool { return s["account"] != nil }) {
 			continue
 		}
-		need, listed := scopeOf(op.OperationID)
-		if unused[op.OperationID]--; !listed || need == anyScope {
+		need := a.declared[op.Method+" "+op.path].scope
+		if need == anyScope {
 			continue
 		}
 		status := func(scopes string) int {
@@ -55,13 +48,6 @@ func TestEveryOperationOfAnAccountEnforcesAScope(t *testing.T) {
 		}
 		if op.Method != http.MethodGet && social.Scopes("read admin:read").Include(need) {
 			t.Errorf("%s changes something with the scope %q", op, need)
-		}
-	}
-	for id, n := range unused {
-		if n < 0 {
-			t.Errorf("%s is missing in scopeOperations", id)
-		} else if n > 0 {
-			t.Errorf("%s is in scopeOperations twice, or is no operation of an account", id)
 		}
 	}
 }

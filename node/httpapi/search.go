@@ -50,7 +50,7 @@ func (a *api) searchRoutes() {
 		page.Discriminator.Mapping[string(found.what)] = schema.Ref
 	}
 	successOf(&op).Content = map[string]*huma.MediaType{"application/json": {Schema: page}}
-	register(a, visitor, op, a.search)
+	register(a, visitor.scoped("read:search"), op, a.search)
 }
 
 // SearchInput is the input of a search.

@@ -63,7 +63,7 @@ func (a *api) recoveryRoutes() {
 	}, func(ctx context.Context, in *UserInput) (*bodyReply[social.Security], error) {
 		return with(a.Security.Security(ctx, viewer(ctx), in.User))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.with(slow), huma.Operation{
 		OperationID: "set-email", Method: http.MethodPut, Path: "/v1/users/{user}/email", Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary:     "Set or remove your email address",
 		Description: "A confirmation code is sent to the address. The previous address stays in effect until you confirm. The address is private, and several accounts can share it.",
@@ -73,13 +73,13 @@ func (a *api) recoveryRoutes() {
 	}) (*struct{}, error) {
 		return nil, a.Security.SetEmail(ctx, viewer(ctx), in.User, in.Body.Password, in.Body.Email)
 	})
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(open), huma.Operation{
 		OperationID: "confirm-email", Method: http.MethodPost, Path: confirmationsPath + "{code}", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Confirm an email address with the code that was sent to it",
 	}, func(ctx context.Context, in *CodeInput) (*struct{}, error) {
 		return nil, a.Security.ConfirmEmail(ctx, in.Code)
 	})
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(open, writesNothing), huma.Operation{
 		OperationID: "ask-for-reset", Method: http.MethodPost, Path: "/v1/password-resets", Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary:     "Request a password reset code by email",
 		Description: "The response is the same whether or not the account or address exists. The code is valid for an hour.",
@@ -87,7 +87,7 @@ func (a *api) recoveryRoutes() {
 	}, func(ctx context.Context, in *struct{ Body apitypes.LostPassword }) (*struct{}, error) {
 		return nil, a.Security.AskForReset(ctx, in.Body.Username, in.Body.Email)
 	})
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(open, slow), huma.Operation{
 		OperationID: "reset-password", Method: http.MethodPost, Path: resetsPath + "{code}", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Reset your password with a code from an email or a moderator, and log out everywhere",
 	}, func(ctx context.Context, in *struct {
@@ -101,7 +101,7 @@ func (a *api) recoveryRoutes() {
 func (a *api) factorRoutes() {
 	const path = "/v1/users/{user}/two-factor"
 	tags := []string{"security"}
-	register(a, account, huma.Operation{
+	register(a, account.with(slow), huma.Operation{
 		OperationID: "enrol-two-factor", Method: http.MethodPost, Path: path, Tags: tags,
 		Summary: "Start two-factor setup: get a secret for an authenticator app",
 	}, func(ctx context.Context, in *ProofInput) (*bodyReply[social.Enrolment], error) {
@@ -117,7 +117,7 @@ func (a *api) factorRoutes() {
 		codes, err := a.Security.EnableTwoFactor(ctx, viewer(ctx), in.User, in.Body.Code)
 		return with(apitypes.RecoveryCodes{Codes: codes}, err)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.with(slow), huma.Operation{
 		OperationID: "disable-two-factor", Method: http.MethodPost, Path: path + "/disable", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Turn off two-factor authentication",
 	}, func(ctx context.Context, in *ProofInput) (*struct{}, error) {

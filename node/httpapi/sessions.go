@@ -23,7 +23,7 @@ type LogInInput struct {
 
 func (a *api) sessionRoutes() {
 	tags := []string{"sessions"}
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(open, slow, writesNothing), huma.Operation{
 		OperationID: "log-in", Method: http.MethodPost, Path: "/v1/sessions", Tags: tags,
 		Summary: "Log in: create a token", DefaultStatus: http.StatusCreated,
 		Description: "With two-factor authentication, a correct password without a valid code returns 401 with `field` set to `code`. A code works once, and " +
@@ -35,7 +35,7 @@ func (a *api) sessionRoutes() {
 		exchangeOf(ctx).isMember = err == nil
 		return &sessionReply{s}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("profile"), huma.Operation{
 		OperationID: "get-current-session", Method: http.MethodGet, Path: "/v1/sessions/current", Tags: tags,
 		Summary: "Get the current token's account and expiry",
 	}, func(ctx context.Context, _ *struct{}) (*currentReply, error) {
@@ -43,7 +43,7 @@ func (a *api) sessionRoutes() {
 		u, err := a.Users.Get(ctx, who.User)
 		return &currentReply{apitypes.CurrentSession{User: u, ExpiresAt: who.Expires}}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.with(writesNothing), huma.Operation{
 		OperationID: "renew-session", Method: http.MethodPost, Path: "/v1/sessions/current/renew", Tags: tags,
 		Summary:     "Renew your token before it expires",
 		Description: "The old token stays valid until it expires, so a lost response does no harm. Logging out revokes both.",
@@ -70,7 +70,7 @@ func (a *api) sessionRoutes() {
 	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
 		return nil, a.Users.LogOutEverywhere(ctx, viewer(ctx))
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped(anyScope), huma.Operation{
 		OperationID: "log-out", Method: http.MethodDelete, Path: "/v1/sessions/current", Tags: tags,
 		Summary: "Log out: revoke this token", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {

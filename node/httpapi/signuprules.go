@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -29,13 +28,10 @@ type SignUpListInput struct {
 
 var signUpLists = []any{"mailboxes", "mail-domains", "allowed-mail-domains", "networks"}
 
-func isRuleImport(r *http.Request) bool {
-	return strings.HasPrefix(r.URL.Path, "/v1/moderation/sign-up-rules/") && strings.HasSuffix(r.URL.Path, "/import")
-}
-
 func (a *api) signUpRuleRoutes() {
 	const path = "sign-up-rules/{rules}"
-	register(a, accountOrOperator, moderationOp("list-sign-up-rules", http.MethodGet, path, "List rules for sign-ups, newest first (admins)"),
+	register(a, accountOrOperator.scoped("admin:read"),
+		moderationOp("list-sign-up-rules", http.MethodGet, path, "List rules for sign-ups, newest first (admins)"),
 		func(ctx context.Context, in *struct {
 			SignUpListInput
 			Paging
@@ -45,14 +41,16 @@ func (a *api) signUpRuleRoutes() {
 			found.Prev = ""
 			return page(found, err)
 		})
-	register(a, accountOrOperator, moderationOp("add-sign-up-rule", http.MethodPost, path, "Block a mailbox, a mail domain or a network, or allow a mail domain (admins)"),
+	register(a, accountOrOperator.scoped("admin:write"), moderationOp("add-sign-up-rule", http.MethodPost, path,
+		"Block a mailbox, a mail domain or a network, or allow a mail domain (admins)"),
 		func(ctx context.Context, in *struct {
 			SignUpListInput
 			Body social.NewSignUpRule
 		}) (*bodyReply[social.SignUpRule], error) {
 			return with(a.Moderation.AddSignUpRule(ctx, viewer(ctx), in.List, in.Body))
 		})
-	register(a, accountOrOperator, moderationOp("remove-sign-up-rule", http.MethodDelete, path+"/{id}", "Remove a rule for sign-ups (admins)"),
+	register(a, accountOrOperator.scoped("admin:write"),
+		moderationOp("remove-sign-up-rule", http.MethodDelete, path+"/{id}", "Remove a rule for sign-ups (admins)"),
 		func(ctx context.Context, in *struct {
 			SignUpListInput
 			ID string `path:"id" maxLength:"64" doc:"The ID of a rule."`
@@ -65,13 +63,15 @@ func (a *api) signUpRuleRoutes() {
 		{Name: "rules", In: "path", Required: true, Schema: &huma.Schema{Type: huma.TypeString, Enum: signUpLists}, Description: "The list."},
 		{Name: "effect", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"approval", "block"}}, Description: "As in a rule."},
 	}
-	a.stream(accountOrOperator, a.importSignUpRules, takesList[social.ImportedSignUpRules](a, load))
+	a.stream(accountOrOperator.scoped("admin:write", takesUpload), a.importSignUpRules,
+		takesList[social.ImportedSignUpRules](a, load))
 
-	register(a, accountOrOperator, moderationOp("get-account-links", http.MethodGet, "users/{user}/links", "Find the accounts that share a mailbox or an IP address with one (admins)"),
+	register(a, accountOrOperator.scoped("admin:read:accounts"), moderationOp("get-account-links", http.MethodGet,
+		"users/{user}/links", "Find the accounts that share a mailbox or an IP address with one (admins)"),
 		func(ctx context.Context, in *UserInput) (*bodyReply[social.AccountLinks], error) {
 			return with(a.Moderation.Links(ctx, viewer(ctx), in.User))
 		})
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(open), huma.Operation{
 		OperationID: "get-sign-up-challenge", Method: http.MethodGet, Path: "/v1/sign-up-challenge", Tags: []string{"users"}, Summary: "Get a proof of work to solve for a sign-up",
 		Description: "It is valid for 20 minutes, on any node. The proof is the Base64 of its JSON, with the solution added as `number`.",
 	}, func(_ context.Context, in *struct {

@@ -21,20 +21,24 @@ type SignOn interface {
 }
 
 func (a *api) signOnRoutes() {
-	register(a, anyone, loginOp("begin-sso", "/v1/sso/flows", "Start single sign-on: get the provider's URL"), func(ctx context.Context, in *struct {
+	register(a, anyone.with(open, slow), loginOp("begin-sso", "/v1/sso/flows",
+		"Start single sign-on: get the provider's URL"), func(ctx context.Context, in *struct {
 		Again bool `query:"again" doc:"Ask the provider to authenticate even a person who is logged in there."`
 	}) (*bodyReply[social.SignOn], error) {
 		return with(a.SignOn.Begin(ctx, in.Again))
 	})
-	register(a, anyone, loginOp("finish-sso", "/v1/sso/tickets", "Exchange the provider's answer for a ticket, with which to log in"),
+	register(a, anyone.with(open, slow),
+		loginOp("finish-sso", "/v1/sso/tickets", "Exchange the provider's answer for a ticket, with which to log in"),
 		func(ctx context.Context, in *struct{ Body social.SignOnCallback }) (*bodyReply[social.SignOnResult], error) {
 			return with(a.SignOn.Finish(ctx, in.Body))
 		})
-	register(a, anyone, loginOp("sign-up-by-sso", "/v1/sso/accounts", "Sign up with an identity that has no account"),
+	register(a, anyone.with(open, slow),
+		loginOp("sign-up-by-sso", "/v1/sso/accounts", "Sign up with an identity that has no account"),
 		func(ctx context.Context, in *struct{ Body social.ExternalSignUp }) (*bodyReply[social.Session], error) {
 			return with(a.SignOn.SignUp(ctx, in.Body, deviceOf(ctx, "")))
 		})
-	register(a, anyone, loginOp("link-sso", "/v1/sso/links", "Link an identity to your account, and log in"),
+	register(a, anyone.with(open, slow),
+		loginOp("link-sso", "/v1/sso/links", "Link an identity to your account, and log in"),
 		func(ctx context.Context, in *struct{ Body social.NewIdentityLink }) (*bodyReply[social.Session], error) {
 			s, err := a.SignOn.Link(ctx, in.Body, deviceOf(ctx, ""))
 			exchangeOf(ctx).isMember = err == nil
@@ -43,7 +47,7 @@ func (a *api) signOnRoutes() {
 
 	const path = "/v1/cluster/sso"
 	tags := []string{"security"}
-	register(a, account, huma.Operation{
+	register(a, account.with(slow), huma.Operation{
 		OperationID: "unlink-sso", Method: http.MethodPost, Path: "/v1/users/{user}/sso/unlink", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Unlink your account from single sign-on",
 	}, func(ctx context.Context, in *ProofInput) (*struct{}, error) {
@@ -54,7 +58,7 @@ func (a *api) signOnRoutes() {
 	}, func(ctx context.Context, _ *struct{}) (*bodyReply[social.Provider], error) {
 		return with(a.SignOn.Provider(ctx))
 	})
-	register(a, operator, huma.Operation{
+	register(a, operator.with(slow), huma.Operation{
 		OperationID: "set-sso-provider", Method: http.MethodPut, Path: path, Tags: tags, Summary: "Set the OpenID provider", Errors: []int{http.StatusConflict},
 	}, func(ctx context.Context, in *struct{ Body social.Provider }) (*bodyReply[social.Provider], error) {
 		return with(a.SignOn.SetProvider(ctx, in.Body))

@@ -59,7 +59,7 @@ const streamText = "Events arrive as `text/event-stream` or, if the request upgr
 // limit.
 func (a *api) streamRoutes() {
 	text := &huma.Schema{Type: huma.TypeString}
-	a.stream(visitor, a.live, huma.Operation{
+	a.stream(visitor.scoped(anyScope, streams, takesTokenInQuery), a.live, huma.Operation{
 		OperationID: "stream", Method: http.MethodGet, Path: streamPath, Tags: []string{"timelines"},
 		Summary: "Receive new posts, notifications and messages live", Description: streamText,
 		Parameters: []*huma.Param{

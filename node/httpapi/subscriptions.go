@@ -37,17 +37,20 @@ type SubscriptionInput struct {
 }
 
 func (a *api) relayRoutes() {
-	register(a, accountOrOperator, moderationOp("list-relays", http.MethodGet, "relays", "List the relays with their state, oldest first and on one page (admins)"),
+	register(a, accountOrOperator.scoped("admin:read"), moderationOp("list-relays", http.MethodGet, "relays",
+		"List the relays with their state, oldest first and on one page (admins)"),
 		func(ctx context.Context, _ *struct{}) (*pageReply[social.Relay], error) {
 			return whole(a.Federation.Relays(ctx, viewer(ctx)))
 		})
 	add := moderationOp("add-relay", http.MethodPost, "relays", "Subscribe to a relay, and exchange public posts with it once it accepts (admins)")
 	add.Description = "The community must federate. Repeating the request asks a relay that has not accepted again."
 	add.Errors = append(add.Errors, http.StatusConflict)
-	register(a, accountOrOperator, add, func(ctx context.Context, in *struct{ Body social.NewRelay }) (*bodyReply[social.Relay], error) {
-		return with(a.Federation.AddRelay(ctx, viewer(ctx), in.Body))
-	})
-	register(a, accountOrOperator, moderationOp("remove-relay", http.MethodDelete, "relays/{id}", "End the subscription to a relay (admins)"),
+	register(a, accountOrOperator.scoped("admin:write", slow), add,
+		func(ctx context.Context, in *struct{ Body social.NewRelay }) (*bodyReply[social.Relay], error) {
+			return with(a.Federation.AddRelay(ctx, viewer(ctx), in.Body))
+		})
+	register(a, accountOrOperator.scoped("admin:write"),
+		moderationOp("remove-relay", http.MethodDelete, "relays/{id}", "End the subscription to a relay (admins)"),
 		func(ctx context.Context, in *SubscriptionInput) (*struct{}, error) {
 			return nil, a.Federation.RemoveRelay(ctx, viewer(ctx), in.ID)
 		})
@@ -59,38 +62,45 @@ func (a *api) blocklistSubscriptionRoutes() {
 		o.Description, o.DefaultStatus, o.Errors = description, status, append(o.Errors, http.StatusConflict)
 		return o
 	}
-	register(a, accountOrOperator, moderationOp("list-blocklist-subscriptions", http.MethodGet, "blocklist-subscriptions", "List the subscriptions to block lists, with their failures and waiting changes, on one page"),
+	register(a, accountOrOperator.scoped("admin:read"),
+		moderationOp("list-blocklist-subscriptions", http.MethodGet, "blocklist-subscriptions",
+			"List the subscriptions to block lists, with their failures and waiting changes, on one page"),
 		func(ctx context.Context, _ *struct{}) (*pageReply[social.BlocklistSubscription], error) {
 			return whole(a.Moderation.BlocklistSubscriptions(ctx, viewer(ctx)))
 		})
-	register(a, accountOrOperator, op("subscribe-to-blocklist", http.MethodPost, "", "Subscribe to the block list at a URL, and preview it (admins)",
-		"No rule changes until you apply the preview.", http.StatusCreated),
+	register(a, accountOrOperator.scoped("admin:write", slow),
+		op("subscribe-to-blocklist", http.MethodPost, "", "Subscribe to the block list at a URL, and preview it (admins)",
+			"No rule changes until you apply the preview.", http.StatusCreated),
 		func(ctx context.Context, in *struct {
 			Body social.NewBlocklistSubscription
 		}) (*bodyReply[social.BlocklistPreview], error) {
 			return with(a.Moderation.SubscribeToBlocklist(ctx, viewer(ctx), in.Body))
 		})
-	register(a, accountOrOperator, op("set-blocklist-mode", http.MethodPut, "/{id}/mode", "Set whether a list's changes wait for review (admins)", "", http.StatusOK),
+	register(a, accountOrOperator.scoped("admin:write", slow), op("set-blocklist-mode", http.MethodPut, "/{id}/mode",
+		"Set whether a list's changes wait for review (admins)", "", http.StatusOK),
 		func(ctx context.Context, in *struct {
 			SubscriptionInput
 			Body social.BlocklistMode
 		}) (*bodyReply[social.BlocklistSubscription], error) {
 			return with(a.Moderation.SetBlocklistMode(ctx, viewer(ctx), in.ID, in.Body))
 		})
-	register(a, accountOrOperator, op("preview-blocklist", http.MethodPost, "/{id}/preview", "Download a list now, and show what it would add, change and lift (admins)",
+	register(a, accountOrOperator.scoped("admin:write", slow), op("preview-blocklist", http.MethodPost, "/{id}/preview",
+		"Download a list now, and show what it would add, change and lift (admins)",
 		"It changes no rule. The status is 409 if the list cannot be downloaded or used.", http.StatusOK),
 		func(ctx context.Context, in *SubscriptionInput) (*bodyReply[social.BlocklistPreview], error) {
 			return with(a.Moderation.PreviewBlocklist(ctx, viewer(ctx), in.ID))
 		})
-	register(a, accountOrOperator, op("apply-blocklist", http.MethodPost, "/{id}/apply", "Make the changes of a preview (admins)",
-		"The status is 409 if the list, or a rule for one of its domains, has changed since the preview.", http.StatusOK),
+	register(a, accountOrOperator.scoped("admin:write", slow),
+		op("apply-blocklist", http.MethodPost, "/{id}/apply", "Make the changes of a preview (admins)",
+			"The status is 409 if the list, or a rule for one of its domains, has changed since the preview.", http.StatusOK),
 		func(ctx context.Context, in *struct {
 			SubscriptionInput
 			Body social.BlocklistApproval
 		}) (*bodyReply[social.BlocklistSubscription], error) {
 			return with(a.Moderation.ApplyBlocklist(ctx, viewer(ctx), in.ID, in.Body))
 		})
-	register(a, accountOrOperator, op("unsubscribe-from-blocklist", http.MethodDelete, "/{id}", "End the subscription to a block list, and keep or lift its rules (admins)", "", http.StatusNoContent),
+	register(a, accountOrOperator.scoped("admin:write", slow), op("unsubscribe-from-blocklist", http.MethodDelete,
+		"/{id}", "End the subscription to a block list, and keep or lift its rules (admins)", "", http.StatusNoContent),
 		func(ctx context.Context, in *struct {
 			SubscriptionInput
 			Rules string `query:"rules" enum:"keep,lift" default:"keep" doc:"keep: its rules stay, as if set by hand. lift: they are removed, except for domains that another list names."`

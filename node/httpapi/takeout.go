@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"reflect"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -21,7 +20,7 @@ const ndjson, csvType = "application/x-ndjson", "text/csv"
 // usual limits on time and size.
 func (a *api) takeoutRoutes() {
 	tags := []string{"users"}
-	a.stream(account, a.exportAccount, huma.Operation{
+	a.stream(account.with(slow), a.exportAccount, huma.Operation{
 		OperationID: "export-user", Method: http.MethodGet, Path: "/v1/users/{user}/export", Tags: tags,
 		Summary: "Export your account",
 		Description: "One JSON object per line. Its type is one of: grapevine-export (first), file (a chunk of a media file, before the line that uses it), " +
@@ -34,7 +33,7 @@ func (a *api) takeoutRoutes() {
 		Errors:     []int{http.StatusForbidden},
 	})
 	imported := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Imported](), true, "")
-	a.stream(account, a.importAccount, takesImport(huma.Operation{
+	a.stream(account.with(takesUpload), a.importAccount, takesImport(huma.Operation{
 		OperationID: "import-user", Method: http.MethodPost, Path: "/v1/users/{user}/import", Tags: tags,
 		Summary: "Import an exported account, Mastodon's archive, or a CSV file into your account",
 		Description: "Imports the profile, settings, published and scheduled posts (with their versions, files, polls and quotes), likes, bookmarks, pins, votes, follows, friends, blocks, mutes and " +
@@ -131,11 +130,6 @@ func (a *api) importAccount(x *exchange) error {
 	}
 	x.Header().Set("Content-Type", "application/json")
 	return encodeJSON(x, done)
-}
-
-// isImport reports whether a request uploads a file to import into an account.
-func isImport(r *http.Request) bool {
-	return r.Method == http.MethodPost && (strings.HasSuffix(r.URL.Path, "/import") || strings.HasSuffix(r.URL.Path, "/imports"))
 }
 
 // readImport passes the file of a request to take, within its limits.

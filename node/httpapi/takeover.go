@@ -22,7 +22,7 @@ type Takeover interface {
 
 func (a *api) takeoverRoutes() {
 	content := map[string]*huma.MediaType{cborType: {}}
-	a.stream(operator, a.takeover, huma.Operation{
+	a.stream(operator.with(takesUpload), a.takeover, huma.Operation{
 		OperationID: "take-over", Method: http.MethodPost, Path: takeoverPath, Tags: []string{"cluster"},
 		Summary: "Perform a step of taking over a Mastodon server",
 		Description: "`grapevine migrate mastodon` sends the steps. Their format is internal, and may change with each release. 409 if the cluster has " +

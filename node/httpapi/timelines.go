@@ -76,19 +76,19 @@ func (a *api) pageOfPosts(p social.Page[*social.Post], err error) (*rawReply, er
 
 func (a *api) timelineRoutes() {
 	tags := []string{"timelines"}
-	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
+	register(a, account.scoped("read:statuses", prefersHome), replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "home-timeline", Method: http.MethodGet, Path: "/v1/timelines/home", Tags: tags,
 		Summary: "List the posts of the accounts and hashtags you follow, newest first", Description: directions,
 	}), func(ctx context.Context, in *PostFilter) (*rawReply, error) {
 		return a.pageOfPosts(a.Timelines.Home(ctx, viewer(ctx), in.filter(), in.pageRequest()))
 	})
-	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
+	register(a, account.scoped("read:statuses", prefersHome), replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "mentions-timeline", Method: http.MethodGet, Path: "/v1/timelines/mentions", Tags: tags,
 		Summary: "List the posts that mention you, newest first", Description: directions,
 	}), func(ctx context.Context, in *PostFilter) (*rawReply, error) {
 		return a.pageOfPosts(a.Timelines.Mentions(ctx, viewer(ctx), in.filter(), in.pageRequest()))
 	})
-	register(a, visitor, replies[social.Page[social.Post]](a, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "tag-timeline", Method: http.MethodGet, Path: "/v1/timelines/tags/{tag}", Tags: tags,
 		Summary: "List the public posts with a hashtag, newest first", Description: directions,
 	}), func(ctx context.Context, in *struct {
@@ -99,11 +99,11 @@ func (a *api) timelineRoutes() {
 	}) (*rawReply, error) {
 		return a.pageOfPosts(a.Timelines.Tagged(ctx, viewer(ctx), in.Of, in.narrow(in.filter(in.Author, "")), in.pageRequest()))
 	})
-	register(a, visitor, replies[apitypes.PublicPage](a, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), replies[apitypes.PublicPage](a, huma.Operation{
 		OperationID: "public-timeline", Method: http.MethodGet, Path: "/v1/timelines/public", Tags: tags,
 		Summary: "List all public posts, without reposts, newest first", Description: directions,
 	}), a.publicTimeline)
-	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
+	register(a, account.scoped("read:statuses"), replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "timeline-context", Method: http.MethodGet, Path: "/v1/timelines/context", Tags: tags,
 		Summary: "Get several posts with those above them in their threads",
 		Description: "Send the `reply_to` of a page of posts. It returns up to 200 posts of 25 levels, each once. A thread ends at a post that you cannot see, " +
@@ -124,7 +124,7 @@ type TagInput struct {
 func (a *api) followedTagRoutes() {
 	const path = "/v1/followed-tags"
 	tags := []string{"timelines"}
-	register(a, account, huma.Operation{
+	register(a, account.scoped("read:follows"), huma.Operation{
 		OperationID: "list-followed-tags", Method: http.MethodGet, Path: path, Tags: tags,
 		Summary: "List the hashtags you follow, alphabetically and on one page",
 	}, func(ctx context.Context, _ *struct{}) (*pageReply[social.FollowedTag], error) {
@@ -135,13 +135,13 @@ func (a *api) followedTagRoutes() {
 		}
 		return whole(followed, err)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:follows"), huma.Operation{
 		OperationID: "follow-tag", Method: http.MethodPut, Path: path + "/{tag}", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Follow a hashtag", Description: "Its public posts appear in your home timeline. You can follow up to 500 hashtags; nobody else sees which.",
 	}, func(ctx context.Context, in *TagInput) (*struct{}, error) {
 		return nil, a.Posts.FollowTag(ctx, viewer(ctx), in.Tag)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:follows"), huma.Operation{
 		OperationID: "unfollow-tag", Method: http.MethodDelete, Path: path + "/{tag}", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Unfollow a hashtag",
 	}, func(ctx context.Context, in *TagInput) (*struct{}, error) {

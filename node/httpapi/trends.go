@@ -33,7 +33,7 @@ const trendingPosts = "Only public posts of the last seven days count, unless th
 
 func (a *api) trendRoutes() {
 	tags := []string{"search"}
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), huma.Operation{
 		OperationID: "list-trending-tags", Method: http.MethodGet, Path: "/v1/trends/tags", Tags: tags,
 		Summary: "List trending hashtags",
 		Description: "A hashtag trends when more accounts used it in public posts in the last 24 hours than usual, measured over the six days before; a " +
@@ -45,21 +45,21 @@ func (a *api) trendRoutes() {
 		tags, shards, err := a.Trends.Tags(ctx, in.Limit)
 		return &trendsReply{apitypes.Trends{Items: tags, Shards: shards}}, err
 	})
-	register(a, visitor, replies[apitypes.Gathered[social.Post]](a, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), replies[apitypes.Gathered[social.Post]](a, huma.Operation{
 		OperationID: "list-trending-posts", Method: http.MethodGet, Path: "/v1/trends/posts", Tags: tags,
 		Summary:     "List trending posts",
 		Description: trendingPosts + "Replies do not trend. Posts rank by the likes and reposts of others, and sink with age, so the order can change between pages.",
 	}), func(ctx context.Context, in *Paging) (*rawReply, error) {
 		return a.gatheredPosts(a.Trends.Posts(ctx, viewer(ctx), in.pageRequest()))
 	})
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), huma.Operation{
 		OperationID: "list-trending-links", Method: http.MethodGet, Path: "/v1/trends/links", Tags: tags,
 		Summary:     "List trending links",
 		Description: trendingPosts + "The link of a `card` trends when more accounts post it than usual. The operator must have enabled `link-previews`.",
 	}, func(ctx context.Context, in *Paging) (*gatheredReply[social.TrendingLink], error) {
 		return gathered(a.Trends.Links(ctx, viewer(ctx), in.pageRequest()))
 	})
-	register(a, visitor, replies[apitypes.Gathered[social.Post]](a, huma.Operation{
+	register(a, visitor.scoped("read:statuses"), replies[apitypes.Gathered[social.Post]](a, huma.Operation{
 		OperationID: "link-timeline", Method: http.MethodGet, Path: "/v1/timelines/link", Tags: []string{"timelines"}, Errors: []int{http.StatusNotFound},
 		Summary: "List the posts about a trending link", Description: trendingPosts + directions,
 	}), func(ctx context.Context, in *struct {
@@ -69,15 +69,18 @@ func (a *api) trendRoutes() {
 		return a.gatheredPosts(a.Trends.Linking(ctx, viewer(ctx), in.URL, in.pageRequest()))
 	})
 
-	register(a, accountOrOperator, moderationOp("list-removed-trends", http.MethodGet, "trends", "List the posts, links and tags that are removed from the trends"),
+	register(a, accountOrOperator.scoped("admin:read"), moderationOp("list-removed-trends", http.MethodGet, "trends",
+		"List the posts, links and tags that are removed from the trends"),
 		func(ctx context.Context, _ *struct{}) (*pageReply[social.RemovedTrend], error) {
 			return whole(a.Moderation.RemovedTrends(ctx, viewer(ctx)))
 		})
-	register(a, accountOrOperator, moderationOp("remove-trend", http.MethodPost, "trends", "Remove a post, link or tag from the trends; repeating this has no further effect"),
+	register(a, accountOrOperator.scoped("admin:write"), moderationOp("remove-trend", http.MethodPost, "trends",
+		"Remove a post, link or tag from the trends; repeating this has no further effect"),
 		func(ctx context.Context, in *struct{ Body social.Trend }) (*bodyReply[social.RemovedTrend], error) {
 			return with(a.Moderation.RemoveTrend(ctx, viewer(ctx), in.Body))
 		})
-	register(a, accountOrOperator, moderationOp("restore-trend", http.MethodDelete, "trends/{id}", "Let a removed post, link or tag trend again"),
+	register(a, accountOrOperator.scoped("admin:write"),
+		moderationOp("restore-trend", http.MethodDelete, "trends/{id}", "Let a removed post, link or tag trend again"),
 		func(ctx context.Context, in *struct {
 			ID string `path:"id" maxLength:"64" doc:"The ID of the removed trend."`
 		}) (*struct{}, error) {

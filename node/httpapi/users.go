@@ -26,33 +26,33 @@ type (
 
 func (a *api) userRoutes() {
 	tags := []string{"users"}
-	register(a, anyone, huma.Operation{
+	register(a, anyone.with(open, slow, rateLimited), huma.Operation{
 		OperationID: "sign-up", Method: http.MethodPost, Path: "/v1/users", Tags: tags,
 		Summary: "Sign up: create an account and its first token", DefaultStatus: http.StatusCreated,
 		Description: "GET /v1/moderation/settings returns the sign-up policy. If `standing` is `pending`, the token works once a moderator approves the account.",
 		Errors:      []int{http.StatusTooManyRequests},
 	}, a.signUp)
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:accounts"), huma.Operation{
 		OperationID: "list-users", Method: http.MethodGet, Path: "/v1/users", Tags: tags,
 		Summary: "List all accounts, newest first, or look up several by ID",
 		Description: "With `ids`, accounts are returned in the same order, and unknown IDs are skipped. Use this to fetch the authors of a page of posts in " +
 			"one request. `shards` is then 0 of 0.",
 	}, a.listUsers)
-	register(a, visitor, huma.Operation{
+	register(a, visitor.scoped("read:accounts"), huma.Operation{
 		OperationID: "get-user", Method: http.MethodGet, Path: "/v1/users/{user}", Tags: tags,
 		Summary: "Get an account",
 	}, a.getUser)
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:accounts"), huma.Operation{
 		OperationID: "update-user", Method: http.MethodPatch, Path: "/v1/users/{user}", Tags: tags,
 		Summary:     "Update your account",
 		Description: "Fields are updated independently: when nodes change several at once, the latest change to each field wins. Your old username becomes available to others at once. If a network split heals and an earlier claim to your new username turns up, your account gets another name and a notice.",
 	}, a.updateUser)
-	register(a, account, huma.Operation{
+	register(a, account.with(slow), huma.Operation{
 		OperationID: "set-password", Method: http.MethodPut, Path: "/v1/users/{user}/password", Tags: tags,
 		Summary: "Change your password, and log out everywhere", DefaultStatus: http.StatusNoContent,
 		Errors: []int{http.StatusTooManyRequests},
 	}, a.setPassword)
-	register(a, account, huma.Operation{
+	register(a, account.scoped("write:accounts"), huma.Operation{
 		OperationID: "dismiss-notice", Method: http.MethodDelete, Path: "/v1/users/{user}/notices/{id}", Tags: tags,
 		Summary: "Dismiss a notice", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *struct {
@@ -67,7 +67,7 @@ func (a *api) userRoutes() {
 	}, func(ctx context.Context, in *UserInput) (*struct{}, error) {
 		return nil, a.Users.Delete(ctx, viewer(ctx), in.User)
 	})
-	register(a, account, huma.Operation{
+	register(a, account.with(slow), huma.Operation{
 		OperationID: "confirm-deletion", Method: http.MethodPost, Path: "/v1/users/{user}/deletion", Tags: tags,
 		Summary: "Delete your account, if the password is right", DefaultStatus: http.StatusNoContent, Errors: []int{http.StatusForbidden},
 	}, func(ctx context.Context, in *ProofInput) (*struct{}, error) {

@@ -5,71 +5,21 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2/queryparam"
 
-	"grapevine/node/front/console"
 	"grapevine/services/content/media"
 	"grapevine/services/social"
 )
 
-// openRoutes has the patterns that a members-only community serves without an account, besides the
-// console's assets. Every other route is closed.
-var openRoutes = map[string]bool{
-	"GET " + communityPath:        true,
-	"GET " + termsPath:            true,
-	"GET " + privacyPolicyPath:    true,
-	"GET /v1/moderation/settings": true,
-
-	"POST /v1/users":                       true,
-	"POST /v1/sessions":                    true,
-	"POST /v1/passkeys/challenges":         true,
-	"POST /v1/passkeys/tickets":            true,
-	"POST /v1/sso/flows":                   true,
-	"POST /v1/sso/tickets":                 true,
-	"POST /v1/sso/accounts":                true,
-	"POST /v1/sso/links":                   true,
-	"GET /v1/sign-up-challenge":            true,
-	"POST /v1/suspended/export":            true,
-	"POST /v1/suspended/delete":            true,
-	"POST /v1/appeals":                     true, // takes the password of a suspended account
-	"POST /v1/password-resets":             true,
-	"POST " + resetsPath + "{code}":        true,
-	"POST " + confirmationsPath + "{code}": true,
-
-	"GET /healthz": true,
-	"GET /readyz":  true,
-	"GET /metrics": true,
-
-	"GET /{$}":           true,
-	"GET /openapi.json":  true,
-	"GET /docs":          true,
-	"GET /docs/docs.css": true,
-	"GET /docs/docs.js":  true,
-	"/":                  true, // see noRoute
-}
-
-// diagnostics has the closed routes that say nothing about members or posts. A node that cannot read
-// the setting still serves them, since that is when they are needed.
-var diagnostics = map[string]bool{
-	"GET /v1/cluster/members":    true,
-	"GET /v1/cluster/ring":       true,
-	"GET /v1/cluster/partitions": true,
-	"GET /v1/cluster/health":     true,
-	"GET /v1/cluster/load":       true,
-	"GET /v1/cluster/status":     true,
-	"GET /v1/cluster/plan":       true,
-}
-
 // admit refuses visitors of a members-only community, unless the route is open. Every request passes it.
 func (x *exchange) admit() error {
-	_, pattern := x.api.mux.Handler(x.r)
-	if openRoutes[pattern] || console.IsFile(strings.TrimPrefix(pattern, "GET ")) || x.IsOperator() || x.mustProveIdentity(x.api.needs[pattern]) {
+	rt := x.api.routeOf(x.r)
+	if rt.isOpen || x.IsOperator() || x.mustProveIdentity(rt.need) {
 		return nil
 	}
 	var file string
-	if isContent(pattern[strings.IndexByte(pattern, ' ')+1:]) {
+	if rt.isFile {
 		file = social.MediaOf(x.r.URL.Path)
 	}
 	if file != "" && x.api.Signer.Valid(file, queryparam.Get(x.r.URL.RawQuery, media.SignatureParam)) {
@@ -79,7 +29,7 @@ func (x *exchange) admit() error {
 	switch {
 	case err == nil:
 		x.isMember = !who.Anonymous()
-	case file != "" && x.showsCommunityImage(file), diagnostics[pattern] && social.KindOf(err) == social.Unavailable:
+	case file != "" && x.showsCommunityImage(file), rt.isDiagnostic && social.KindOf(err) == social.Unavailable:
 		return nil
 	case file != "" && errors.Is(err, social.ErrMembersOnly) && x.r.URL.Query().Has(media.SignatureParam):
 		return errBadSignature

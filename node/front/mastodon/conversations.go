@@ -31,13 +31,13 @@ func (f *Front) conversationRoutes() {
 			return nil, err
 		}
 		return c.conversation(c.id())
-	})
+	}).idempotent()
 	f.handle("POST /api/v1/conversations/{id}/unread", member, "write:conversations", func(c *call) (any, error) {
 		if err := f.Conversations.MarkUnread(c.ctx, c.who, c.id()); err != nil {
 			return nil, err
 		}
 		return c.conversation(c.id())
-	})
+	}).idempotent()
 	f.handle("DELETE /api/v1/conversations/{id}", member, "write:conversations", func(c *call) (any, error) {
 		return nil, f.Conversations.Hide(c.ctx, c.who, c.id())
 	})

@@ -8,9 +8,9 @@ import (
 )
 
 func (f *Front) documentRoutes() {
-	f.handle("GET /api/v1/instance/privacy_policy", anyone, "", privacyPolicy)
-	f.handle("GET /api/v1/instance/terms_of_service", anyone, "", termsOfService)
-	f.handle("GET /api/v1/instance/terms_of_service/{date}", anyone, "", termsOfService)
+	f.handle("GET /api/v1/instance/privacy_policy", anyone, "", privacyPolicy).open()
+	f.handle("GET /api/v1/instance/terms_of_service", anyone, "", termsOfService).open()
+	f.handle("GET /api/v1/instance/terms_of_service/{date}", anyone, "", termsOfService).open()
 }
 
 // document returns a document and its HTML, or NotFound if no admin has written it.

@@ -25,8 +25,12 @@ func (f *Front) featuredTagRoutes() {
 		}
 		return c.tags(names)
 	})
-	f.handle("POST /api/v1/tags/{id}/feature", member, "write:accounts", func(c *call) (any, error) { return c.namedTag(f.Posts.FeatureTag) })
-	f.handle("POST /api/v1/tags/{id}/unfeature", member, "write:accounts", func(c *call) (any, error) { return c.namedTag(f.Posts.UnfeatureTag) })
+	f.handle("POST /api/v1/tags/{id}/feature", member, "write:accounts", func(c *call) (any, error) {
+		return c.namedTag(f.Posts.FeatureTag)
+	}).idempotent()
+	f.handle("POST /api/v1/tags/{id}/unfeature", member, "write:accounts", func(c *call) (any, error) {
+		return c.namedTag(f.Posts.UnfeatureTag)
+	}).idempotent()
 }
 
 // featuredTag is Mastodon's FeaturedTag. Its id is the folded hashtag.

@@ -22,16 +22,19 @@ const (
 )
 
 func (f *Front) instanceRoutes() {
-	f.handle("GET /api/v1/instance", anyone, "", withCommunity((*call).instanceV1))
-	f.handle("GET /api/v2/instance", anyone, "", withCommunity((*call).instanceV2))
-	f.handle("GET /api/v1/instance/rules", anyone, "", withCommunity(func(_ *call, about community) (any, error) { return about.rules(), nil }))
-	f.handle("GET /api/v1/instance/extended_description", anyone, "", withCommunity((*call).extendedDescription))
+	f.handle("GET /api/v1/instance", anyone, "", withCommunity((*call).instanceV1)).open()
+	f.handle("GET /api/v2/instance", anyone, "", withCommunity((*call).instanceV2)).open()
+	f.handle("GET /api/v1/instance/rules", anyone, "",
+		withCommunity(func(_ *call, about community) (any, error) { return about.rules(), nil })).open()
+	f.handle("GET /api/v1/instance/extended_description", anyone, "", withCommunity((*call).extendedDescription)).open()
 	f.handle("GET /api/v1/instance/activity", anyone, "", f.activity)
 	f.handle("GET /api/v1/instance/peers", anyone, "", func(c *call) (any, error) { return f.Moderation.PublishedPeers(c.ctx) })
 	f.handle("GET /api/v1/peers/search", anyone, "", f.searchPeers)
 	f.handle("GET /api/v1/instance/domain_blocks", anyone, "", f.publishedBlocks)
-	f.handle("GET /api/v1/instance/languages", anyone, "", func(*call) (any, error) { return postLanguages(), nil })
-	f.handle("GET /api/v1/instance/translation_languages", anyone, "", func(*call) (any, error) { return struct{}{}, nil })
+	f.handle("GET /api/v1/instance/languages", anyone, "", func(*call) (any, error) { return postLanguages(), nil }).open()
+	f.handle("GET /api/v1/instance/translation_languages", anyone, "", func(*call) (any, error) {
+		return struct{}{}, nil
+	}).open()
 	f.documentRoutes()
 	f.nodeInfoRoutes()
 }

@@ -8,7 +8,7 @@ import (
 
 func (f *Front) markerRoutes() {
 	f.handle("GET /api/v1/markers", member, "read:statuses", (*call).markers)
-	f.handle("POST /api/v1/markers", member, "write:statuses", (*call).setMarkers)
+	f.handle("POST /api/v1/markers", member, "write:statuses", (*call).setMarkers).idempotent()
 }
 
 // markers returns the markers of the requested timelines. A social.Marker has the members of

@@ -10,14 +10,14 @@ import (
 
 func (f *Front) markRoutes() {
 	const status = "POST /api/v1/statuses/{id}/"
-	f.handle(status+"favourite", member, "write:favourites", mark(f.Posts.Like))
-	f.handle(status+"unfavourite", member, "write:favourites", mark(f.Posts.Unlike))
-	f.handle(status+"reblog", member, "write:statuses", f.reblog)
-	f.handle(status+"unreblog", member, "write:statuses", mark(f.Posts.Unrepost))
-	f.handle(status+"bookmark", member, "write:bookmarks", mark(f.Posts.Bookmark))
-	f.handle(status+"unbookmark", member, "write:bookmarks", mark(f.Posts.Unbookmark))
-	f.handle(status+"pin", member, "write:accounts", mark(f.Posts.Pin))
-	f.handle(status+"unpin", member, "write:accounts", mark(f.Posts.Unpin))
+	f.handle(status+"favourite", member, "write:favourites", mark(f.Posts.Like)).idempotent()
+	f.handle(status+"unfavourite", member, "write:favourites", mark(f.Posts.Unlike)).idempotent()
+	f.handle(status+"reblog", member, "write:statuses", f.reblog).idempotent()
+	f.handle(status+"unreblog", member, "write:statuses", mark(f.Posts.Unrepost)).idempotent()
+	f.handle(status+"bookmark", member, "write:bookmarks", mark(f.Posts.Bookmark)).idempotent()
+	f.handle(status+"unbookmark", member, "write:bookmarks", mark(f.Posts.Unbookmark)).idempotent()
+	f.handle(status+"pin", member, "write:accounts", mark(f.Posts.Pin)).idempotent()
+	f.handle(status+"unpin", member, "write:accounts", mark(f.Posts.Unpin)).idempotent()
 
 	f.handle("GET /api/v1/statuses/{id}/favourited_by", visitor, "read:statuses", accountsOf(f.Posts.UnmutedLikes))
 	f.handle("GET /api/v1/statuses/{id}/reblogged_by", visitor, "read:statuses", accountsOf(f.Posts.UnmutedReposts))

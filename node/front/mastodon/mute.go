@@ -17,6 +17,6 @@ func (f *Front) threadMuteRoutes() {
 				return nil, err
 			}
 			return c.status(p)
-		})
+		}).idempotent()
 	}
 }

@@ -76,7 +76,9 @@ func (f *Front) notificationRoutes() {
 		return nil, c.dismissNotification(c.id())
 	})
 	for _, route := range []string{"POST /api/v1/notifications/clear", "POST /api/v2/notifications/clear"} {
-		f.handle(route, member, "write:notifications", func(c *call) (any, error) { return nil, f.Notifications.Clear(c.ctx, c.who, "") })
+		f.handle(route, member, "write:notifications", func(c *call) (any, error) {
+			return nil, f.Notifications.Clear(c.ctx, c.who, "")
+		}).idempotent()
 	}
 	f.notificationGroupRoutes()
 	f.notificationPolicyRoutes()

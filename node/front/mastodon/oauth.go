@@ -12,16 +12,16 @@ import (
 )
 
 func (f *Front) oauthRoutes() {
-	f.handle("POST /api/v1/apps", anyone, "", f.registerApp)
-	f.handle("GET /api/v1/apps/verify_credentials", anyToken, "", f.verifyApp)
-	f.handle("GET /.well-known/oauth-authorization-server", anyone, "", serverMetadata)
-	f.handle("POST /oauth/token", anyone, "", f.forClient(f.issueToken)).policy.Slow = true
-	f.handle("POST /oauth/revoke", anyone, "", f.forClient(f.revokeToken))
+	f.handle("POST /api/v1/apps", anyone, "", f.registerApp).open()
+	f.handle("GET /api/v1/apps/verify_credentials", anyToken, "", f.verifyApp).open()
+	f.handle("GET /.well-known/oauth-authorization-server", anyone, "", serverMetadata).open()
+	f.handle("POST /oauth/token", anyone, "", f.forClient(f.issueToken)).open().policy.Slow = true
+	f.handle("POST /oauth/revoke", anyone, "", f.forClient(f.revokeToken)).open()
 	f.handle("GET /oauth/userinfo", member, "profile", f.userInfo)
 	f.handle("POST /oauth/userinfo", member, "profile", f.userInfo)
 
-	f.handle("GET "+authorizePath, anyone, "", f.showConsentForm).policy.CORS = nil
-	answer := f.handle("POST "+authorizePath, anyone, "", f.submitConsentForm)
+	f.handle("GET "+authorizePath, anyone, "", f.showConsentForm).open().policy.CORS = nil
+	answer := f.handle("POST "+authorizePath, anyone, "", f.submitConsentForm).open()
 	answer.policy.CORS, answer.policy.Slow = nil, true
 }
 

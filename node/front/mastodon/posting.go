@@ -12,8 +12,8 @@ import (
 )
 
 func (f *Front) postingRoutes() {
-	f.handle("POST /api/v1/statuses", member, "write:statuses", f.createStatus)
-	f.handle("PUT /api/v1/statuses/{id}", member, "write:statuses", f.editStatus)
+	f.handle("POST /api/v1/statuses", member, "write:statuses", f.createStatus).takesKey = true
+	f.handle("PUT /api/v1/statuses/{id}", member, "write:statuses", f.editStatus).idempotent()
 	f.handle("DELETE /api/v1/statuses/{id}", member, "write:statuses", f.deleteStatus)
 }
 

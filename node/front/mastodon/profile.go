@@ -12,7 +12,7 @@ func (f *Front) profileRoutes() {
 	f.handle("GET /api/v1/accounts/verify_credentials", member, "profile", f.ownAccount)
 	f.handle("PATCH /api/v1/accounts/update_credentials", member, "write:accounts", func(c *call) (any, error) {
 		return f.updateProfile(c, f.ownAccount)
-	}).takesFiles = true
+	}).idempotent().takesFiles = true
 	f.editableProfileRoutes()
 	f.handle("DELETE /api/v1/profile/avatar", member, "write:accounts", f.removePicture(media.Avatar))
 	f.handle("DELETE /api/v1/profile/header", member, "write:accounts", f.removePicture(media.Header))

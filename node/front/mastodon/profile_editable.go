@@ -7,7 +7,7 @@ func (f *Front) editableProfileRoutes() {
 	for _, method := range updates {
 		f.handle(method+" /api/v1/profile", member, "write:accounts", func(c *call) (any, error) {
 			return f.updateProfile(c, f.editableProfile)
-		}).takesFiles = true
+		}).idempotent().takesFiles = true
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 )
 
 func (f *Front) quoteRoutes() {
-	f.handle("PUT /api/v1/statuses/{id}/interaction_policy", member, "write:statuses", f.setQuotePolicy)
-	f.handle("POST /api/v1/statuses/{id}/quotes/{quote}/revoke", member, "write:statuses", f.revokeQuote)
+	f.handle("PUT /api/v1/statuses/{id}/interaction_policy", member, "write:statuses", f.setQuotePolicy).idempotent()
+	f.handle("POST /api/v1/statuses/{id}/quotes/{quote}/revoke", member, "write:statuses", f.revokeQuote).idempotent()
 }
 
 // quotePolicyName returns Mastodon's name of the policy of a post or an account.

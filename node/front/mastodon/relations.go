@@ -11,17 +11,17 @@ import (
 
 func (f *Front) relationRoutes() {
 	const account, request = "POST /api/v1/accounts/{id}/", "POST /api/v1/follow_requests/{id}/"
-	f.handle(account+"follow", member, "write:follows", f.follow)
-	f.handle(account+"unfollow", member, "write:follows", relate(f.Graph.Unfollow))
-	f.handle(account+"remove_from_followers", member, "write:follows", relate(f.Graph.RemoveFollower))
-	f.handle(account+"block", member, "write:blocks", relate(f.Graph.Block))
-	f.handle(account+"unblock", member, "write:blocks", relate(f.Graph.Unblock))
-	f.handle(account+"mute", member, "write:mutes", f.mute)
-	f.handle(account+"unmute", member, "write:mutes", relate(f.Graph.Unmute))
-	f.handle(account+"note", member, "write:accounts", f.setNote)
+	f.handle(account+"follow", member, "write:follows", f.follow).idempotent()
+	f.handle(account+"unfollow", member, "write:follows", relate(f.Graph.Unfollow)).idempotent()
+	f.handle(account+"remove_from_followers", member, "write:follows", relate(f.Graph.RemoveFollower)).idempotent()
+	f.handle(account+"block", member, "write:blocks", relate(f.Graph.Block)).idempotent()
+	f.handle(account+"unblock", member, "write:blocks", relate(f.Graph.Unblock)).idempotent()
+	f.handle(account+"mute", member, "write:mutes", f.mute).idempotent()
+	f.handle(account+"unmute", member, "write:mutes", relate(f.Graph.Unmute)).idempotent()
+	f.handle(account+"note", member, "write:accounts", f.setNote).idempotent()
 	for _, verb := range []string{"endorse", "pin"} {
-		f.handle(account+verb, member, "write:accounts", relate(f.Graph.Feature))
-		f.handle(account+"un"+verb, member, "write:accounts", relate(f.Graph.Unfeature))
+		f.handle(account+verb, member, "write:accounts", relate(f.Graph.Feature)).idempotent()
+		f.handle(account+"un"+verb, member, "write:accounts", relate(f.Graph.Unfeature)).idempotent()
 	}
 	f.handle("DELETE /api/v1/suggestions/{id}", member, "write:accounts", f.dismissSuggestion)
 	f.handle(request+"authorize", member, "write:follows", f.approve)

@@ -3,7 +3,6 @@ package mastodon
 import (
 	"context"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,13 +25,16 @@ const maxBody = 640 << 10
 // written the reply itself.
 type handler func(c *call) (any, error)
 
-// route is an entry of the route table.
+// route is an entry of the route table, which testdata/routes.txt lists.
 type route struct {
 	pattern string // as for http.ServeMux
 	need    access
 	scope   string // that a token must have, such as read:statuses; empty for any
 	serve   handler
 	policy  gateway.Policy
+	isOpen  bool
+	// takesKey marks a route that is idempotent with an Idempotency-Key.
+	takesKey bool
 	// takesFiles leaves a multipart body to the handler; see readFiles.
 	takesFiles bool
 	// resolves marks a search, which may wait for the server of an address or a URL.
@@ -41,20 +43,26 @@ type route struct {
 	token func(r *http.Request) string
 }
 
-// handle adds a route, and returns it so that the caller can change its policy.
+// handle adds a route, and returns it so that the caller can declare the rest.
 func (f *Front) handle(pattern string, need access, scope string, serve handler) *route {
 	rt := &route{pattern: pattern, need: need, scope: scope, serve: serve}
 	rt.policy = gateway.Policy{Session: true, Forward: true, IgnoreToken: need == anyone, Compress: true, MaxBody: maxBody, CORS: &cors}
-	rt.policy.Idempotent = slices.ContainsFunc(idempotent, func(prefix string) bool { return strings.HasPrefix(pattern, prefix) })
 	f.mux.Handle(pattern, rt)
 	f.table = append(f.table, rt)
 	return rt
 }
 
-// idempotent lists the beginnings of the routes that set a state, so that a repeat has no further effect.
-var idempotent = []string{
-	"POST /api/v1/statuses/{id}/", "PUT /api/v1/statuses/", "POST /api/v1/accounts/{id}/", "PATCH /api/v1/accounts/update_credentials",
-	"POST /api/v1/tags/", "POST /api/v1/markers", "POST /api/v1/conversations/", "POST /api/v1/notifications/clear", "POST /api/v2/notifications/clear",
+// open has a members-only community serve the route without an account. It is for those that an app needs to
+// describe the server, sign up and log in.
+func (rt *route) open() *route {
+	rt.isOpen = true
+	return rt
+}
+
+// idempotent marks a route that sets a state, so that a repeat has no further effect.
+func (rt *route) idempotent() *route {
+	rt.policy.Idempotent = true
+	return rt
 }
 
 var cors = gateway.CORS{
@@ -86,7 +94,7 @@ func (f *Front) Policy(r *http.Request) gateway.Policy {
 	if rt.resolves && federation.IsResolvable(r.URL.Query().Get("q")) {
 		p.Slow = true
 	}
-	p.Idempotent = p.Idempotent || rt.pattern == "POST /api/v1/statuses" && r.Header.Get(apitypes.HeaderIdempotency) != ""
+	p.Idempotent = p.Idempotent || rt.takesKey && r.Header.Get(apitypes.HeaderIdempotency) != ""
 	if rt.token != nil {
 		p.Token = rt.token(r)
 	}

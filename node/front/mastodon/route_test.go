@@ -16,7 +16,7 @@ func TestTheTableOfRoutesIsCurrent(t *testing.T) {
 	table := routetable.Table{Front: routed()}
 	for _, rt := range routed().table {
 		table.Add(rt.pattern, names[rt.need], rt.scope, map[string]bool{
-			"open": openRoutes[rt.pattern], "takes-files": rt.takesFiles, "resolves": rt.resolves,
+			"open": rt.isOpen, "takes-key": rt.takesKey, "takes-files": rt.takesFiles, "resolves": rt.resolves,
 		})
 	}
 	table.Check(t, *update)

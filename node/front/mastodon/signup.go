@@ -12,17 +12,17 @@ import (
 )
 
 func (f *Front) signUpRoutes() {
-	f.handle("POST /api/v1/accounts", anyToken, "write:accounts", f.signUp).policy.Slow = true
+	f.handle("POST /api/v1/accounts", anyToken, "write:accounts", f.signUp).open().policy.Slow = true
 	f.handle("POST /api/v1/emails/confirmations", applicant, "write:accounts", func(c *call) (any, error) {
 		email, err := c.text("email")
 		if err != nil {
 			return nil, err
 		}
 		return nil, f.Users.ResendConfirmation(c.ctx, c.who, email)
-	})
+	}).open()
 	f.handle("GET /api/v1/emails/check_confirmation", applicant, "read:accounts", func(c *call) (any, error) {
 		return f.Users.EmailConfirmed(c.ctx, c.who)
-	})
+	}).open()
 }
 
 type signUpInput struct {

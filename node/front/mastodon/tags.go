@@ -12,8 +12,12 @@ import (
 
 func (f *Front) tagRoutes() {
 	f.handle("GET /api/v1/tags/{id}", visitor, "read:statuses", func(c *call) (any, error) { return c.namedTag(nil) })
-	f.handle("POST /api/v1/tags/{id}/follow", member, "write:follows", func(c *call) (any, error) { return c.namedTag(f.Posts.FollowTag) })
-	f.handle("POST /api/v1/tags/{id}/unfollow", member, "write:follows", func(c *call) (any, error) { return c.namedTag(f.Posts.UnfollowTag) })
+	f.handle("POST /api/v1/tags/{id}/follow", member, "write:follows", func(c *call) (any, error) {
+		return c.namedTag(f.Posts.FollowTag)
+	}).idempotent()
+	f.handle("POST /api/v1/tags/{id}/unfollow", member, "write:follows", func(c *call) (any, error) {
+		return c.namedTag(f.Posts.UnfollowTag)
+	}).idempotent()
 	f.handle("GET /api/v1/followed_tags", member, "read:follows", f.followedTags)
 	f.featuredTagRoutes()
 }

@@ -25,9 +25,9 @@ func healthy(c *call) (any, error) {
 }
 
 func (f *Front) webRoutes() {
-	f.handle("GET "+healthPath, anyone, "", healthy).policy.Exempt = true
-	f.handle("GET "+defaultAvatar, anyone, "", picture(400, 400, silhouette))
-	f.handle("GET "+defaultHeader, anyone, "", picture(600, 200, func(int, int) bool { return false }))
+	f.handle("GET "+healthPath, anyone, "", healthy).open().policy.Exempt = true
+	f.handle("GET "+defaultAvatar, anyone, "", picture(400, 400, silhouette)).open()
+	f.handle("GET "+defaultHeader, anyone, "", picture(600, 200, func(int, int) bool { return false })).open()
 }
 
 // profileURL and tagURL are served by node/front/pages. They have Mastodon's form, which apps recognize.
