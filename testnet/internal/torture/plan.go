@@ -234,8 +234,8 @@ func (p *planner) can(kind string) bool {
 		return p.spare() && p.storing() > fewest && (p.Lab || !p.net)
 	case Reweigh:
 		return p.spare() && (p.Lab || !p.net)
-	case Copies:
-		return p.spare()
+	case Copies: // the cluster refuses more copies than a disk has room for
+		return p.spare() && p.state[smallDisk] != FullDisk
 	case Rollback:
 		return disks && (!slices.Contains(p.nodes, p.saved) || p.state[p.saved] == "")
 	case Replace, Forget:

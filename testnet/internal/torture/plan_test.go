@@ -112,6 +112,7 @@ func (w *world) take(s Step) {
 		w.nodes = append(w.nodes, s.Nodes...)
 	case Reweigh, Copies:
 		w.want(w.wrong[s.Nodes[0]] == "", s, "on a node in trouble")
+		w.want(s.Do != Copies || w.wrong[smallDisk] != FullDisk, s, "while a disk is full")
 	case save:
 		w.want(w.wrong[s.Nodes[0]] == "", s, "copies the disk of a node in trouble")
 		w.saved = s.Nodes[0]
