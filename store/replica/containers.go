@@ -9,9 +9,11 @@ import (
 )
 
 // A write can reach a disk that lacks the container of its rows, such as their bucket. If the container's own write is
-// then lost, they would pass for orphans. So a write carries the births of its containers. See "Containers" in DESIGN.md.
+// then lost, they would pass for orphans. So a write carries the births of its containers. See "Containers" in
+// DESIGN.md.
 
-// containersOf returns the containers of the rows that a delta puts, with nothing but the dots and times of their births.
+// containersOf returns the containers of the rows that a delta puts, with nothing but the dots and times of their
+// births.
 func (eb *engineBatch) containersOf(d *delta) (containers []store.Entry, _ error) {
 	for _, e := range d.rows {
 		k, isContained := eb.s.cfg.Container(e.Key)

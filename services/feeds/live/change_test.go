@@ -109,7 +109,7 @@ func TestADeletionThatAnUnnoticedOutageHasDelayedIsSent(t *testing.T) {
 		wantPost(t, s, post)
 		time.Sleep(time.Minute)
 		w.early, w.arrival = post, time.Now().Add(time.Hour) // no owner has it
-		w.write( // as it looks once the removal of its tombstone has arrived too
+		w.write(                                             // as it looks once the removal of its tombstone has arrived too
 			store.Mutation{Key: schema.Post(post), Op: store.Remove},
 			store.Mutation{Key: schema.AuthorPost(ann, post), Op: store.Remove})
 		if got := next(t, s); got[0].Kind != live.KindDeleted {
