@@ -23,6 +23,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/signintest"
 	"grapevine/testnet/testenv"
 )
 
@@ -72,6 +73,7 @@ func runScripts(t *testing.T, dir string, env ...string) {
 			"capture": capture,
 
 			"list-tar": listTar,
+			"provider": startProvider,
 		},
 	})
 }
@@ -84,6 +86,13 @@ func needs(ts *testscript.TestScript, _ bool, args []string) {
 	for _, name := range args {
 		testenv.Program(ts.Value(subtest{}).(testing.TB), name)
 	}
+}
+
+// startProvider starts a mock OpenID provider, and sets $OLD and $NEW to two of its issuers.
+func startProvider(ts *testscript.TestScript, _ bool, _ []string) {
+	mock := signintest.StartMock(ts.Value(subtest{}).(testing.TB))
+	ts.Setenv("OLD", mock.Realm("old"))
+	ts.Setenv("NEW", mock.Realm("new"))
 }
 
 // listTar prints the names in a .tar.gz file.

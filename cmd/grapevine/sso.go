@@ -14,6 +14,9 @@ type ssoVerbs struct {
 	Show   showSSOVerb   `cmd:"" default:"withargs" help:"Show the provider, and the redirect URI to register with it."`
 	Set    setSSOVerb    `cmd:"" help:"Set up or change the provider."`
 	Remove removeSSOVerb `cmd:"" help:"Turn single sign-on off."`
+	Links  linksSSOVerb  `cmd:"" help:"List the accounts that are linked to single sign-on."`
+	Link   linkSSOVerb   `cmd:"" help:"Link an account to a person at the provider."`
+	Unlink unlinkSSOVerb `cmd:"" help:"Remove an account's link."`
 }
 
 type showSSOVerb struct {
@@ -47,6 +50,7 @@ func (c *console) showProvider(p social.Provider, err error) error {
 	t.add("name", p.Name)
 	t.add("only", p.Only)
 	t.add("admit-all", p.AdmitsAll)
+	t.add("trust-prompt", p.TrustsPrompt)
 	t.add("redirect-uri", p.RedirectURI)
 	return c.show(p, t)
 }
@@ -60,6 +64,9 @@ type setSSOVerb struct {
 	Scope            string `help:"The scopes to ask for, instead of openid profile email."`
 	Only             *bool  `negatable:"" help:"Allow no other way to log in or sign up."`
 	AdmitAll         *bool  `negatable:"" help:"Let everybody whom the provider authenticates sign up, without an invitation or approval."`
+	TrustPrompt      *bool  `negatable:"" help:"Trust a provider that sends no auth_time to ask for credentials when it is told to."`
+	KeepLinks        bool   `xor:"links" help:"Carry the links of accounts over to a new issuer, which has the same people under the same subjects."`
+	DropLinks        bool   `xor:"links" help:"Change the issuer although the links of accounts stop working."`
 }
 
 // Help implements kong.HelpProvider.
@@ -68,7 +75,8 @@ func (setSSOVerb) Help() string {
 What you leave out stays as it is.
 
   grapevine community sso set --issuer https://id.example.org --client-id grapevine --client-secret-file client-secret --secret-file secret
-  grapevine community sso set --only --secret-file secret`
+  grapevine community sso set --only --secret-file secret
+  grapevine community sso set --issuer https://id.example.org/realms/club --keep-links --secret-file secret`
 }
 
 func (v *setSSOVerb) Run(c *console) error {
@@ -82,6 +90,12 @@ func (v *setSSOVerb) Run(c *console) error {
 	}
 	p.Issuer, p.ClientID, p.Name, p.Scope = cmp.Or(v.Issuer, p.Issuer), cmp.Or(v.ClientID, p.ClientID), cmp.Or(v.Name, p.Name), cmp.Or(v.Scope, p.Scope)
 	p.Only, p.AdmitsAll = *cmp.Or(v.Only, &p.Only), *cmp.Or(v.AdmitAll, &p.AdmitsAll)
+	p.TrustsPrompt = *cmp.Or(v.TrustPrompt, &p.TrustsPrompt)
+	if v.KeepLinks {
+		p.Links = social.KeepLinks
+	} else if v.DropLinks {
+		p.Links = social.DropLinks
+	}
 	if p.Issuer == "" || p.ClientID == "" {
 		return usage{errors.New("there is no provider yet; give --issuer and --client-id")}
 	}
@@ -90,7 +104,11 @@ func (v *setSSOVerb) Run(c *console) error {
 			return &hinted{err, "give --client-secret-file a file with only the secret"}
 		}
 	}
-	return c.showProvider(node.SetProvider(c.ctx, p))
+	p, err = node.SetProvider(c.ctx, p)
+	if refusal, ok := errors.AsType[*client.Problem](err); ok && refusal.Field == "links" {
+		return &hinted{err, "add --keep-links or --drop-links"}
+	}
+	return c.showProvider(p, err)
 }
 
 type removeSSOVerb struct {

@@ -34,4 +34,5 @@ type Appeal struct {
 	Action   string `json:"action,omitempty" maxLength:"26" doc:"The ID of the notice that you are appealing."`
 	Username string `json:"username,omitempty" maxLength:"254" doc:"Only for a suspended account: its username or email address."`
 	Password string `json:"password,omitempty" maxLength:"256"`
+	Code     string `json:"code,omitempty" maxLength:"64" doc:"With the password, if the account has a second factor."`
 }

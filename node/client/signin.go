@@ -35,6 +35,10 @@ type (
 	ExternalSignUp = social.ExternalSignUp
 	// NewIdentityLink is the input for linking it to an account.
 	NewIdentityLink = social.NewIdentityLink
+	// IdentityLink is an account's link to single sign-on.
+	IdentityLink = social.IdentityLink
+	// LinkTarget names the person to whom the operator links an account.
+	LinkTarget = social.LinkTarget
 )
 
 // Further kinds of access.
@@ -112,4 +116,26 @@ func (c *Client) SetProvider(ctx context.Context, in Provider) (out Provider, er
 // RemoveProvider turns single sign-on off, for the operator.
 func (c *Client) RemoveProvider(ctx context.Context) error {
 	return c.call(ctx, "DELETE", "/v1/cluster/sso", nil, nil)
+}
+
+const linksPath = "/v1/cluster/sso/links"
+
+// IdentityLinks lists the accounts that are linked to single sign-on, for the operator.
+func (c *Client) IdentityLinks(ctx context.Context, pageReq social.PageRequest) (social.Page[IdentityLink], error) {
+	return list[IdentityLink](ctx, c, linksPath, pageReq)
+}
+
+// IdentityLinkOf returns an account's link, for the operator.
+func (c *Client) IdentityLinkOf(ctx context.Context, ref string) (out IdentityLink, err error) {
+	return out, c.call(ctx, "GET", linksPath+"/"+url.PathEscape(ref), nil, &out)
+}
+
+// SetIdentityLink links an account to a person in place of its link, for the operator.
+func (c *Client) SetIdentityLink(ctx context.Context, ref string, to LinkTarget) (out IdentityLink, err error) {
+	return out, c.call(ctx, "PUT", linksPath+"/"+url.PathEscape(ref), to, &out)
+}
+
+// RemoveIdentityLink unlinks an account, for the operator.
+func (c *Client) RemoveIdentityLink(ctx context.Context, ref string) error {
+	return c.call(ctx, "DELETE", linksPath+"/"+url.PathEscape(ref), nil, nil)
 }

@@ -358,5 +358,6 @@ const (
 // Further entries of the audit log.
 const (
 	ActSingleSignOn = social.ActSingleSignOn
+	ActRelink       = social.ActRelink
 	ActFormer       = social.ActFormer
 )

@@ -107,6 +107,7 @@ var rules = map[string]rule{
 	"remove-passkey": {user: others, id: "list-ada", body: `{"password":"x"}`}, "get-passkey-challenge": {body: `{"username":1}`}, "get-passkey-ticket": {body: `{"credential":{}}`},
 	"begin-sso": {}, "finish-sso": {body: `{"flow":"x","query":""}`}, "sign-up-by-sso": {body: `{"identity":"x","username":"ada"}`},
 	"link-sso": {body: `{"identity":"x","username":"ada","password":"x"}`}, "unlink-sso": {user: others, body: `{"password":"x"}`},
+	"list-sso-links": {}, "get-sso-link": {}, "set-sso-link": {body: `{}`}, "remove-sso-link": {},
 	"get-sso-provider": {}, "set-sso-provider": {body: `{}`}, "remove-sso-provider": {}, "confirm-deletion": {user: others, body: `{"password":"x"}`},
 	"enrol-two-factor": {user: others, body: `{"password":"x"}`}, "enable-two-factor": {user: others, body: `{"code":"1"}`}, "disable-two-factor": {user: others, body: `{"password":"x"}`},
 
@@ -212,6 +213,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}}, {"timeline", []string{"home"}},
 		{"quote", ids[:min(1, len(ids))]},
 		{"rules", []string{"mailboxes"}}, {"shortcode", []string{"tea"}}, {"domain", []string{"not_a_domain"}},
+		{"account", []string{"@ada"}},
 	} {
 		all = fill(all, "{"+p.name+"}", p.values)
 	}

@@ -50,13 +50,15 @@ func (a *api) communityImageRoutes(which social.CommunityImage) {
 	community := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Community](), true, "")
 	a.stream(accountOrOperator.scoped("admin:write", takesUpload),
 		func(x *exchange) error { return a.setCommunityImage(x, which) }, huma.Operation{
-			OperationID: "set-community-" + name, Method: http.MethodPut, Path: communityPath + "/" + name, Tags: tags, Errors: refused,
+			OperationID: "set-community-" + name, Method: http.MethodPut, Path: communityPath + "/" + name, Tags: tags,
+			Errors:      refused,
 			Summary:     "Upload the community's " + name + ", as an admin",
 			Description: "Send the raw image, or a multipart form with a `file` part.",
 			RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{
 				"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
 			}},
-			Responses: map[string]*huma.Response{"200": {Description: "The community.", Content: map[string]*huma.MediaType{"application/json": {Schema: community}}}},
+			Responses: map[string]*huma.Response{"200": {Description: "The community.",
+				Content: map[string]*huma.MediaType{"application/json": {Schema: community}}}},
 		})
 	register(a, accountOrOperator.scoped("admin:write"), huma.Operation{
 		OperationID: "remove-community-" + name, Method: http.MethodDelete, Path: communityPath + "/" + name, Tags: tags, Errors: refused,

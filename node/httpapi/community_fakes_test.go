@@ -222,7 +222,7 @@ func (f fakeSecurity) EnableTwoFactor(ctx context.Context, who social.Identity, 
 func (f fakeSecurity) DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error {
 	return f.recordRefs(ref).write(ctx, who)
 }
-func (f fakeSecurity) Suspension(ctx context.Context, username, password string) (social.Identity, string, error) {
+func (f fakeSecurity) Suspension(ctx context.Context, _ social.Credentials) (social.Identity, string, error) {
 	return social.Identity{User: aliceID}, postID, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 

@@ -26,12 +26,16 @@ func (a *api) contentRoutes() {
 			func(x *exchange) error { return a.loadFile(x, name) }, huma.Operation{
 				OperationID: id, Method: http.MethodGet, Path: "/v1/media/{id}/" + name, Tags: []string{"media"},
 				Summary: summary,
-				Description: "No token is needed, so that web pages can embed the file: anyone with the URL can download it until it is deleted. Caches may keep it " +
-					"for an hour; shared caches only if it belongs to a public post or a profile. With a moderator's token, you can also download the " +
+				Description: "No token is needed, so that web pages can embed the file: anyone with the URL can download it " +
+					"until it is deleted. Caches may keep it " +
+					"for an hour; shared caches only if it belongs to a public post or a profile. With a moderator's token, you " +
+					"can also download the " +
 					"originals and previews of suspended accounts, and deleted files while a report on their post is open.\n\n" +
-					"A members-only community requires a token or the signature that is in its members' URLs, and allows no shared caches.",
+					"A members-only community requires a token or the signature that is in its members' URLs, and allows no shared " +
+					"caches.",
 				Parameters: append([]*huma.Param{mediaID(), {
-					Name: media.SignatureParam, In: "query", Schema: &huma.Schema{Type: huma.TypeString}, Description: "Part of the URLs that a members-only community gives to its members.",
+					Name: media.SignatureParam, In: "query", Schema: &huma.Schema{Type: huma.TypeString},
+					Description: "Part of the URLs that a members-only community gives to its members.",
 				}}, further...),
 				Responses: map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
 			})

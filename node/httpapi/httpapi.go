@@ -27,8 +27,7 @@ import (
 	"grapevine/services/transfer/takeover/oldids"
 )
 
-//go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent|TestTheClientSpeaksEveryRoute|TestTheTableOfRoutes
-// -update .
+//go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent|TestTheClientSpeaksEveryRoute|TestTheTableOfRoutes -update .
 
 // Config configures the API. The services, from Users to Inspector, Gateway and Encoder are required.
 type Config struct {
@@ -144,6 +143,7 @@ func (a *api) routes() {
 	a.factorRoutes()
 	a.passkeyRoutes()
 	a.signOnRoutes()
+	a.identityLinkRoutes()
 	a.reportRoutes()
 	a.caseworkRoutes()
 	a.ruleRoutes()

@@ -84,11 +84,15 @@ func (a *api) mediaRoutes() {
 		a.stream(account.scoped("write:accounts", takesUpload), func(x *exchange) error { return a.setPicture(x, place) },
 			huma.Operation{
 				OperationID: "set-" + place.Name, Method: http.MethodPut, Path: path, Tags: []string{"users"},
-				Summary:     "Upload the " + place.Name + " of your profile",
-				Description: "Send the raw image, or a multipart form with a `file` part. The image is resized, and your account's `" + place.Name + "` is set to its path.",
-				Parameters:  []*huma.Param{{Name: "user", In: "path", Required: true, Description: "A user ID, an @name, or me.", Schema: &huma.Schema{Type: huma.TypeString}}},
-				RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{"application/octet-stream": {Schema: binary}}},
-				Responses:   map[string]*huma.Response{"200": {Description: "Your account.", Content: map[string]*huma.MediaType{"application/json": schemaOf(reflect.TypeFor[social.User]())}}},
+				Summary: "Upload the " + place.Name + " of your profile",
+				Description: "Send the raw image, or a multipart form with a `file` part. The image is resized, and your " +
+					"account's `" + place.Name + "` is set to its path.",
+				Parameters: []*huma.Param{{Name: "user", In: "path", Required: true, Description: "A user ID, an @name, or me.",
+					Schema: &huma.Schema{Type: huma.TypeString}}},
+				RequestBody: &huma.RequestBody{Required: true, Description: "The image.",
+					Content: map[string]*huma.MediaType{"application/octet-stream": {Schema: binary}}},
+				Responses: map[string]*huma.Response{"200": {Description: "Your account.",
+					Content: map[string]*huma.MediaType{"application/json": schemaOf(reflect.TypeFor[social.User]())}}},
 			})
 		register(a, account.scoped("write:accounts"), huma.Operation{
 			OperationID: "remove-" + place.Name, Method: http.MethodDelete, Path: path, Tags: []string{"users"},

@@ -155,7 +155,8 @@ func (a *api) appeal(ctx context.Context, in *struct{ Body apitypes.Appeal }) (*
 	who, action := viewer(ctx), in.Body.Action
 	if who.Anonymous() {
 		var err error
-		if who, action, err = a.Security.Suspension(ctx, in.Body.Username, in.Body.Password); err != nil {
+		owner := social.Credentials{Username: in.Body.Username, Password: in.Body.Password, Code: in.Body.Code}
+		if who, action, err = a.Security.Suspension(ctx, owner); err != nil {
 			return nil, err
 		}
 	}

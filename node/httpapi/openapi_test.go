@@ -191,6 +191,7 @@ var bodies = map[string]any{
 	"finish-sso":                   social.SignOnCallback{Flow: "a flow"},
 	"sign-up-by-sso":               social.ExternalSignUp{Identity: "a person", Username: "alice"},
 	"link-sso":                     map[string]any{"identity": "a person", "username": "alice", "password": "correct horse"},
+	"set-sso-link":                 social.LinkTarget{Subject: "a subject"},
 	"set-sso-provider":             social.Provider{Issuer: "https://id.example", ClientID: "grapevine"},
 	"delete-suspended":             social.Credentials{Username: "alice", Password: "correct horse"},
 	"appeal":                       client.Appeal{Action: postID, Text: "it was a joke"},

@@ -25,7 +25,7 @@ type Security interface {
 	// AsLockedOut returns the context and identity with which that owner exports or deletes the account.
 	AsLockedOut(ctx context.Context, c social.Credentials) (context.Context, social.Identity, error)
 	// Suspension returns the owner of a suspended account, and the id of the action.
-	Suspension(ctx context.Context, username, password string) (social.Identity, string, error)
+	Suspension(ctx context.Context, c social.Credentials) (social.Identity, string, error)
 }
 
 // CodeInput is the path parameter of a code.

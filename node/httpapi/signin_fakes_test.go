@@ -63,3 +63,20 @@ func (f fakeSignOn) SetProvider(ctx context.Context, _ social.Provider) (social.
 func (f fakeSignOn) RemoveProvider(ctx context.Context) error {
 	return f.do(ctx, social.Identity{}, social.PageRequest{})
 }
+
+func (f fakeSignOn) Links(ctx context.Context, pageReq social.PageRequest) (social.Page[social.IdentityLink], error) {
+	links := social.Page[social.IdentityLink]{Items: []social.IdentityLink{{User: aliceID}}, Next: "more"}
+	return links, f.do(ctx, social.Identity{}, pageReq)
+}
+
+func (f fakeSignOn) LinkOf(ctx context.Context, ref string) (social.IdentityLink, error) {
+	return social.IdentityLink{User: aliceID}, f.recordRefs(ref).do(ctx, social.Identity{}, social.PageRequest{})
+}
+
+func (f fakeSignOn) SetLink(ctx context.Context, ref string, _ social.LinkTarget) (social.IdentityLink, error) {
+	return f.LinkOf(ctx, ref)
+}
+
+func (f fakeSignOn) RemoveLink(ctx context.Context, ref string) error {
+	return f.recordRefs(ref).do(ctx, social.Identity{}, social.PageRequest{})
+}

@@ -18,6 +18,10 @@ type SignOn interface {
 	Provider(ctx context.Context) (social.Provider, error)
 	SetProvider(ctx context.Context, p social.Provider) (social.Provider, error)
 	RemoveProvider(ctx context.Context) error
+	Links(ctx context.Context, pageReq social.PageRequest) (social.Page[social.IdentityLink], error)
+	LinkOf(ctx context.Context, ref string) (social.IdentityLink, error)
+	SetLink(ctx context.Context, ref string, to social.LinkTarget) (social.IdentityLink, error)
+	RemoveLink(ctx context.Context, ref string) error
 }
 
 func (a *api) signOnRoutes() {
@@ -67,5 +71,43 @@ func (a *api) signOnRoutes() {
 		OperationID: "remove-sso-provider", Method: http.MethodDelete, Path: path, Tags: tags, Summary: "Turn single sign-on off", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
 		return nil, a.SignOn.RemoveProvider(ctx)
+	})
+}
+
+// LinkedAccountInput names an account for the operator, who has none and so cannot say me.
+type LinkedAccountInput struct {
+	Account string `path:"account" maxLength:"321" doc:"A user ID or an @name."`
+}
+
+func (a *api) identityLinkRoutes() {
+	const path = "/v1/cluster/sso/links"
+	tags := []string{"security"}
+	register(a, operator.with(slow), huma.Operation{
+		OperationID: "list-sso-links", Method: http.MethodGet, Path: path, Tags: tags,
+		Summary: "List the accounts that are linked to single sign-on, oldest first",
+	}, func(ctx context.Context, in *Paging) (*pageReply[social.IdentityLink], error) {
+		return page(a.SignOn.Links(ctx, in.pageRequest()))
+	})
+	register(a, operator, huma.Operation{
+		OperationID: "get-sso-link", Method: http.MethodGet, Path: path + "/{account}", Tags: tags,
+		Summary: "Get an account's link to single sign-on",
+	}, func(ctx context.Context, in *LinkedAccountInput) (*bodyReply[social.IdentityLink], error) {
+		return with(a.SignOn.LinkOf(ctx, in.Account))
+	})
+	register(a, operator, huma.Operation{
+		OperationID: "set-sso-link", Method: http.MethodPut, Path: path + "/{account}", Tags: tags,
+		Summary: "Link an account to a person at the provider, in place of its link; its owner is told",
+		Errors:  []int{http.StatusConflict},
+	}, func(ctx context.Context, in *struct {
+		LinkedAccountInput
+		Body social.LinkTarget
+	}) (*bodyReply[social.IdentityLink], error) {
+		return with(a.SignOn.SetLink(ctx, in.Account, in.Body))
+	})
+	register(a, operator, huma.Operation{
+		OperationID: "remove-sso-link", Method: http.MethodDelete, Path: path + "/{account}", Tags: tags,
+		Summary: "Unlink an account from single sign-on; its owner is told", DefaultStatus: http.StatusNoContent,
+	}, func(ctx context.Context, in *LinkedAccountInput) (*struct{}, error) {
+		return nil, a.SignOn.RemoveLink(ctx, in.Account)
 	})
 }

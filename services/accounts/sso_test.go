@@ -26,7 +26,6 @@ type campus struct {
 
 func withProvider(t *testing.T, test func(campus)) {
 	t.Parallel()
-	const site = "https://social.example"
 	provider := signintest.StartProvider(t, site)
 	synctest.Test(t, func(t *testing.T) {
 		w := simcluster.Sharded.Open(t, simcluster.LAN, nil)

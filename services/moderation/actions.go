@@ -171,7 +171,11 @@ func (s *Service) perform(ctx, tx context.Context, a *social.Action, n social.Ne
 	}
 	w := store.Write{Mutations: slices.Concat(ms, kept.mutations, resolved.mutations)}
 	if logged = append(logged, kept.logged...); a.Action == social.ActSuspend {
-		logged = append(logged, schema.MailboxesField(append(hashesOf(m.mailbox), resolved.mailboxes...)))
+		hashes, err := s.hashesOfAccount(tx, a.User, m.mailbox)
+		if err != nil {
+			return err
+		}
+		logged = append(logged, schema.MailboxesField(append(hashes, resolved.mailboxes...)))
 	}
 	if m.isToldOf(a.Action) {
 		w.Mutations = append(append(w.Mutations, schema.PutActionNotice(*a, m.excerpt(a.Action))), s.notifyUser(*a)...)

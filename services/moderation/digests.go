@@ -72,8 +72,13 @@ func (s *Service) mailOnce(ctx context.Context, t schema.Timer, least int) error
 
 // mailToStaff returns a message about a kind of report. It has no recipient unless who is staff and wants it.
 func (s *Service) mailToStaff(ctx context.Context, who social.Identity, about string) (m social.MailMessage, _ error) {
+	if _, err := s.Users.CheckRole(ctx, who.User, social.RoleModerator); social.KindOf(err) == social.Forbidden {
+		return m, nil
+	} else if err != nil {
+		return m, err
+	}
 	u, mailbox, err := s.Users.Inspect(ctx, who.User)
-	if err != nil || u.Role.Rank() == 0 || u.Standing.Hidden() || u.Disabled || mailbox.Address == "" {
+	if err != nil || mailbox.Address == "" {
 		return m, err
 	}
 	wants, err := s.Inbox.Preferences(ctx, who)

@@ -27,6 +27,16 @@ func hashesOf(mailbox social.Mailbox) (hashes []string) {
 	return hashes
 }
 
+// hashesOfAccount is hashesOf with the people to whom an account is linked, who are blocked like mailboxes.
+func (s *Service) hashesOfAccount(ctx context.Context, user string, mailbox social.Mailbox) ([]string, error) {
+	people, err := s.Users.Identities(ctx, user)
+	hashes := hashesOf(mailbox)
+	for _, person := range people {
+		hashes = append(hashes, policy.IdentityHash(person.ID))
+	}
+	return hashes, err
+}
+
 // updateMailboxes adds the rules of a suspension, or removes those of the suspensions that were lifted.
 func (s *Service) updateMailboxes(ctx context.Context, a social.Action) (changed bool, _ error) {
 	if a.Action != social.ActSuspend && a.Action != social.ActRestore {

@@ -92,34 +92,8 @@ func (s *Service) staff(ctx context.Context, who social.Identity, least social.R
 	if who.User == social.Operators {
 		return operator, nil
 	}
-	u, err := s.Users.Get(ctx, who.User)
-	if err == nil && u.Role.Rank() < least.Rank() {
-		err = social.Errorf(social.Forbidden, "this requires the %s role; an admin or the operator can grant it with `grapevine user role`", least)
-	}
-	if err == nil {
-		err = s.checkRequiredFactor(ctx, u.ID)
-	}
+	u, err := s.Users.CheckRole(ctx, who.User, least)
 	return staff{u.ID, u.Username, u.Role.Rank()}, err
-}
-
-// checkRequiredFactor fails for staff without a second factor, unless it is known that they need none.
-func (s *Service) checkRequiredFactor(ctx context.Context, user string) error {
-	isRequired, unknown := s.Policy.RequiresStaffTwoFactor(ctx)
-	if !isRequired && unknown == nil {
-		return nil
-	}
-	if err := s.checkSecondFactor(ctx, user); err != nil {
-		return cmp.Or(unknown, err)
-	}
-	return nil
-}
-
-func (s *Service) checkSecondFactor(ctx context.Context, user string) error {
-	has, err := s.Users.HasSecondFactor(ctx, user)
-	if err == nil && !has {
-		err = social.Errorf(social.Forbidden, "staff need a second factor here; add an authenticator app or a passkey under Settings > Account and security")
-	}
-	return err
 }
 
 // checkOutranks fails with Forbidden unless by has a higher rank than the account.

@@ -87,6 +87,10 @@ func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r 
 	if err != nil {
 		return r, err
 	}
+	hashes, err := s.hashesOfAccount(ctx, u.ID, mailbox)
+	if err != nil {
+		return r, err
+	}
 	r.ID = s.newID(u.ID)
 	copies := map[string]string{}
 	return txn.Result(ctx, u.ID, func(tx context.Context) (social.Report, error) {
@@ -104,7 +108,7 @@ func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r 
 		if err != nil {
 			return r, err
 		}
-		evidence := append(s.evidenceFields(&r, copies), schema.MailboxesField(hashesOf(mailbox)))
+		evidence := append(s.evidenceFields(&r, copies), schema.MailboxesField(hashes))
 		evidence = append(evidence, complaint{files: files}.filesField()...)
 		if r.Forwarded {
 			return s.file(tx, u, r, evidence, forwarding(r, p))

@@ -31,7 +31,7 @@ func (s *Service) Challenge(username string) (social.Challenge, error) {
 func (s *Service) Configure(ctx context.Context, who social.Identity, patch social.SettingsPatch) (social.Settings, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
 	if err == nil && by != operator && patch.RequireStaffTwoFactor != nil && *patch.RequireStaffTwoFactor {
-		err = s.checkSecondFactor(ctx, by.id)
+		err = s.Users.CheckHasFactor(ctx, by.id)
 	}
 	if err == nil {
 		err = txn.Run(ctx, social.Operators, func(tx context.Context) error {
@@ -173,4 +173,9 @@ func (s *Service) SetProvider(ctx context.Context, p schema.Provider) error {
 		return err
 	}
 	return errors.Join(s.Policy.Refresh(ctx), policy.AwaitNodes(ctx))
+}
+
+// RecordLinkChange adds to the audit log that the operator has changed an account's link to single sign-on.
+func (s *Service) RecordLinkChange(ctx context.Context, u social.User, what string) error {
+	return s.commit(ctx, s.entryOn(operator, social.ActRelink, u, what))
 }

@@ -57,6 +57,7 @@ var summaries = map[social.Act]string{
 	social.ActRemoveAnnouncement: "removed an announcement",
 
 	social.ActSingleSignOn:         "set single sign-on to {value}",
+	social.ActRelink:               "changed the link of {user} to single sign-on",
 	social.ActFormer:               "{value} on the former server",
 	social.ActExport:               "exported the account {user}",
 	social.ActAddSignUpRule:        "set a sign-up rule for {value}",

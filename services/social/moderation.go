@@ -178,6 +178,7 @@ const (
 	ActEndInvite    Act = "end_invite"
 	ActExport       Act = "export"
 	ActSingleSignOn Act = "single_sign_on"
+	ActRelink       Act = "relink"
 	ActFormer       Act = "former_server" // an entry in the log of a server that was taken over. Its reason says what was done
 )
 

@@ -4,7 +4,7 @@ import "time"
 
 // Ticket is the result of authenticating with a passkey or by single sign-on.
 type Ticket struct {
-	Ticket   string `json:"ticket" doc:"Send it in place of the password or, if the challenge was for a second factor, of the two-factor code. It logs in once, and confirms changes to the account, for ten minutes."`
+	Ticket   string `json:"ticket" doc:"Send it in place of the password or, if the challenge was for a second factor, of the two-factor code. It logs in once, and confirms changes to the account, for ten minutes. One of single sign-on confirms only if the provider has just authenticated the person."`
 	Username string `json:"username"`
 }
 
@@ -55,9 +55,33 @@ type Provider struct {
 	SingleSignOn
 	Issuer       string `json:"issuer" minLength:"1" maxLength:"500"`
 	ClientID     string `json:"client_id" minLength:"1" maxLength:"500"`
-	ClientSecret string `json:"client_secret,omitempty" maxLength:"1000" doc:"It is never returned. Without it, the stored secret of the same issuer and client is kept."`
+	ClientSecret string `json:"client_secret,omitempty" maxLength:"1000" doc:"It is never returned. Without it, the stored secret of the same client ID is kept."`
 	Scope        string `json:"scope,omitempty" maxLength:"500" doc:"Defaults to openid profile email."`
 	RedirectURI  string `json:"redirect_uri,omitempty" maxLength:"500" readOnly:"true" doc:"Register it with the provider."`
+
+	TrustsPrompt bool   `json:"trusts_prompt,omitempty" doc:"The provider always asks for credentials when told to, although it sends no auth_time."`
+	Links        string `json:"links,omitempty" enum:"keep,drop" writeOnly:"true" doc:"Required if accounts are linked to the former issuer. Keep them only if the new one has the same people under the same subjects."`
+}
+
+// The values of Provider.Links.
+const (
+	KeepLinks = "keep"
+	DropLinks = "drop"
+)
+
+// IdentityLink is an account's link to single sign-on.
+type IdentityLink struct {
+	User     string    `json:"user"`
+	Username string    `json:"username"`
+	Issuer   string    `json:"issuer" doc:"Under which it is stored. That stays the same if links are kept for a new issuer."`
+	LinkedAt time.Time `json:"linked_at"`
+	Works    bool      `json:"works" doc:"False if it is of another provider, or a password reset has disabled it."`
+}
+
+// LinkTarget names the person to whom the operator links an account. One of its members must be set.
+type LinkTarget struct {
+	Subject string `json:"subject,omitempty" maxLength:"255" doc:"The person's sub claim at the provider."`
+	From    string `json:"from,omitempty" maxLength:"321" doc:"The ID or @name of the account that has the link now, and loses it."`
 }
 
 // ProviderCallback is the path to which a provider sends the browser back. It is Mastodon's, so a client that was registered for that keeps working.
@@ -80,6 +104,10 @@ type SignOnResult struct {
 	Ticket   string `json:"ticket,omitempty" doc:"Send it in place of the password."`
 	Identity string `json:"identity,omitempty" doc:"Sign up with it, or link it to an account, within ten minutes."`
 	Username string `json:"username" doc:"The account's or, with an identity, a suggestion."`
+
+	Confirms    bool   `json:"confirms,omitempty" doc:"The provider has just authenticated the person, so the ticket also confirms changes to the account."`
+	DisplayName string `json:"display_name,omitempty" doc:"With an identity: the name at the provider. Show it before you send it with the sign-up."`
+	Email       string `json:"email,omitempty" doc:"With an identity: the address at the provider."`
 }
 
 // ExternalIdentity is a person whom a Provider has authenticated.
@@ -87,6 +115,7 @@ type ExternalIdentity struct {
 	ID, Issuer    string
 	FormerID      string // under which a server that was taken over may have linked the person
 	Name, Email   string
+	Username      string // a suggestion
 	EmailVerified bool
 }
 
@@ -96,6 +125,9 @@ type ExternalSignUp struct {
 	Username string `json:"username" minLength:"1" maxLength:"32"`
 	Invite   string `json:"invite,omitempty" maxLength:"64"`
 	Reason   string `json:"reason,omitempty" maxLength:"500"`
+
+	DisplayName *string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the name at the provider with the suggested username, and to the username with any other."`
+	Email       *string `json:"email,omitempty" maxLength:"254" doc:"Defaults to the address at the provider. Another must be confirmed."`
 }
 
 // NewIdentityLink is the input for linking an account to single sign-on.

@@ -80,6 +80,9 @@ type Admission struct {
 	// Why tells moderators why a sign-up needs approval although others do not.
 	Why  string
 	Role Role
+	// Work identifies the proof of work, if one was needed. It counts for one account.
+	Work        string
+	WorkExpires time.Time
 }
 
 // Challenge is a proof of work in ALTCHA's format. Its solution is the number that, appended to the salt, hashes to the challenge.

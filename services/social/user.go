@@ -96,6 +96,11 @@ type NewUser struct {
 	Key string
 }
 
+// HasVerifiedEmail reports whether the provider of single sign-on vouches for the address.
+func (n NewUser) HasVerifiedEmail() bool {
+	return n.External.EmailVerified && strings.EqualFold(n.Email, n.External.Email)
+}
+
 // UserPatch changes the fields that are not nil. It is the body of PATCH /v1/users/{user}.
 type UserPatch struct {
 	Username    *string `json:"username,omitempty" minLength:"1" maxLength:"32" doc:"A new username, under the same rules as at sign-up."`

@@ -18,6 +18,7 @@ type Key struct {
 	ID           string
 	Origin       string // of the page that uses it
 	VerifiesUser bool
+	IsBackedUp   bool
 	handle       string
 }
 
@@ -44,6 +45,9 @@ func (k *Key) begin(kind string, o social.WebAuthnOptions, flags byte) (clientDa
 	_ = json.Unmarshal(raw, &options) // the server then refuses the answer
 	if k.handle = cmp.Or(options.User.ID, k.handle); k.VerifiesUser {
 		flags |= 4
+	}
+	if k.IsBackedUp {
+		flags |= 8 | 16 // and eligible for that
 	}
 	clientData, _ = json.Marshal(map[string]string{"type": kind, "challenge": options.Challenge, "origin": k.Origin})
 	site := sha256.Sum256([]byte(options.RPID + options.RP.ID))

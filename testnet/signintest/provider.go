@@ -1,4 +1,5 @@
-// Package signintest has the other parties of a login without a password: npm's oidc-provider, and a security key in software.
+// Package signintest has the other parties of a login without a password: npm's oidc-provider, a mock of one, and a
+// security key in software.
 package signintest
 
 import (

@@ -54,6 +54,7 @@ type consentPage struct {
 	Username    string
 	NeedsCode   bool
 	OffersLogin bool // the page offers the console's login instead of the password
+	ForcesLogin bool // the provider of single sign-on must ask for credentials too
 	SignOn      social.SingleSignOn
 	Passkeys    any // the options for a second factor, if the account has passkeys
 
@@ -143,7 +144,7 @@ func (c *call) consentForm(a oauth.Authorization) consentPage {
 		page.Scheme = to.Scheme + ":"
 	}
 	settings, _ := c.f.Moderation.Settings(c.ctx) // without them, the page offers the password
-	page.SignOn = settings.SingleSignOn
+	page.SignOn, page.ForcesLogin = settings.SingleSignOn, c.forcesLogin()
 	l := c.locale()
 	for _, scope := range a.Scopes.List() {
 		page.Permissions = append(page.Permissions, l.Scope(social.Scope(scope)))

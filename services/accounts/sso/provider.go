@@ -52,13 +52,21 @@ func (s *Service) SetProvider(ctx context.Context, wanted social.Provider) (none
 	if err != nil {
 		return none, err
 	}
-	p := schema.Provider{Provider: wanted}
-	if old.Issuer == p.Issuer {
-		if p.Imported = old.Imported; old.ClientID == p.ClientID {
-			p.SealedSecret = old.SealedSecret
+	p := schema.Provider{Provider: wanted, Moves: old.Moves}
+	if p.ClientSecret == "" && old.ClientID == p.ClientID && old.SealedSecret != nil {
+		secret, err := s.secret.Open(old.SealedSecret, old.Issuer)
+		if err != nil {
+			return none, social.InvalidField("client_secret", "is required, because the stored one cannot be decrypted")
 		}
+		p.ClientSecret = string(secret)
+	}
+	if old.Issuer == p.Issuer {
+		p.Imported = old.Imported
 	} else if err := s.check(ctx, p); err != nil {
 		return none, social.InvalidField("issuer", "does not answer as an OpenID provider (%.300s); copy it exactly from the provider's configuration", err)
+	}
+	if err := s.settleLinks(ctx, old, &p); err != nil {
+		return none, err
 	}
 	if err := s.Save(ctx, p); err != nil {
 		return none, err
@@ -74,13 +82,17 @@ func (s *Service) Save(ctx context.Context, p schema.Provider) error {
 	if u, err := url.Parse(p.Issuer); err == nil {
 		p.Name = cmp.Or(strings.TrimSpace(p.Name), u.Hostname())
 	}
-	p.ClientSecret, p.RedirectURI = "", ""
+	p.ClientSecret, p.RedirectURI, p.Links = "", "", ""
 	return s.cfg.Store(ctx, p)
 }
 
 // RemoveProvider turns single sign-on off. The links of accounts stay, and work again with the same issuer.
 func (s *Service) RemoveProvider(ctx context.Context) error {
-	return s.cfg.Store(ctx, schema.Provider{})
+	old, err := s.cfg.Load(ctx)
+	if err != nil {
+		return err
+	}
+	return s.cfg.Store(ctx, schema.Provider{Moves: old.Moves})
 }
 
 // check fails unless a provider answers this node.

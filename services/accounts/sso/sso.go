@@ -9,6 +9,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/url"
 	"strings"
@@ -33,6 +34,9 @@ type Config struct {
 	// Load and Store keep the provider.
 	Load  func(context.Context) (schema.Provider, error)
 	Store func(context.Context, schema.Provider) error
+	// Record adds a change of an account's link to the audit log.
+	Record  func(ctx context.Context, u social.User, what string) error
+	Version schema.ClusterVersion
 	// WithClient adds the HTTP client that reaches the provider, as oauth2.HTTPClient.
 	WithClient func(context.Context) context.Context
 	Log        *slog.Logger
@@ -56,7 +60,12 @@ func New(cfg Config) *Service {
 	}
 }
 
-type flow struct{ Issuer, State, Nonce, Verifier string }
+type flow struct {
+	Issuer, State, Nonce, Verifier string
+
+	Again bool // the provider was asked to authenticate
+	Began time.Time
+}
 
 // timeout is how long one step may wait for the provider.
 const timeout = 8 * time.Second
@@ -72,9 +81,10 @@ func (s *Service) Begin(ctx context.Context, again bool) (social.SignOn, error) 
 		return social.SignOn{}, err
 	}
 	f := flow{Issuer: c.Issuer, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier()}
+	f.Again, f.Began = again, s.cfg.Now()
 	options := []oauth2.AuthCodeOption{oidc.Nonce(f.Nonce), oauth2.S256ChallengeOption(f.Verifier)}
 	if again {
-		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0"))
 	}
 	return social.SignOn{URL: c.oauth.AuthCodeURL(f.State, options...), Flow: s.flows.Seal(f, s.cfg.Now().Add(users.TicketLife))}, nil
 }
@@ -92,54 +102,81 @@ func (s *Service) Finish(ctx context.Context, in social.SignOnCallback) (none so
 	case answer.Has("error"):
 		return none, social.Errorf(social.Forbidden, "%s has refused the login (%.200s); try again, or ask its admins", p.Name, cmp.Or(answer.Get("error_description"), answer.Get("error")))
 	}
-	said, err := s.redeem(ctx, f, answer.Get("code"))
+	person, authenticated, err := s.redeem(ctx, f, answer.Get("code"))
 	if err != nil {
 		return none, err
 	}
-	person := said.person(p)
-	ticket, err := s.cfg.Users.ProviderTicket(ctx, person, in.Flow)
+	ticket, err := s.cfg.Users.ProviderTicket(ctx, person, in.Flow, authenticated)
 	if err != nil || ticket.Ticket != "" {
-		return social.SignOnResult{Ticket: ticket.Ticket, Username: ticket.Username}, err
+		confirms := s.cfg.Now().Sub(authenticated) < users.TicketLife
+		return social.SignOnResult{Ticket: ticket.Ticket, Username: ticket.Username, Confirms: confirms}, err
 	}
-	return social.SignOnResult{Identity: s.identities.Seal(person, s.cfg.Now().Add(users.TicketLife)), Username: said.username()}, nil
+	return social.SignOnResult{
+		Identity: s.identities.Seal(person, s.cfg.Now().Add(users.TicketLife)),
+		Username: person.Username, DisplayName: person.Name, Email: person.Email,
+	}, nil
 }
 
-// redeem exchanges a code for the verified claims about a person.
-func (s *Service) redeem(ctx context.Context, f flow, code string) (said claims, _ error) {
+// redeem exchanges a code for a person, and the time of claims.authenticated.
+func (s *Service) redeem(
+	ctx context.Context, f flow, code string,
+) (none social.ExternalIdentity, authenticated time.Time, _ error) {
 	ctx, cancel := context.WithTimeout(s.cfg.WithClient(ctx), timeout)
 	defer cancel()
 	c, err := s.connect(ctx)
 	if err != nil {
-		return nil, err
+		return none, authenticated, err
 	}
 	token, err := c.oauth.Exchange(ctx, code, oauth2.VerifierOption(f.Verifier))
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.ErrorCode == "invalid_grant" {
-		return nil, errExpired
+		return none, authenticated, errExpired
 	} else if err != nil {
-		return nil, s.failure(c.Name, err)
+		return none, authenticated, s.failure(c.Name, err)
 	}
 	raw, _ := token.Extra("id_token").(string)
-	// The nonce shows that the token is no older than the flow, whatever the two clocks say.
+	var said claims
 	id, err := c.provider.VerifierContext(ctx, &oidc.Config{ClientID: c.ClientID, SkipExpiryCheck: true}).Verify(ctx, raw)
-	if err == nil && (id.Nonce != f.Nonce || id.Subject == "") {
-		err = errors.New("the ID token has no subject, or another nonce")
-	}
 	if err == nil {
 		err = id.Claims(&said)
 	}
-	if err == nil && c.provider.UserInfoEndpoint() != "" {
-		err = said.complete(ctx, c.provider, token)
+	if err == nil {
+		err = said.check(c.ClientID, f, s.cfg.Now())
+	}
+	if authenticated = said.authenticated(c.Provider, f, s.cfg.Now()); err == nil {
+		err = s.addUserInfo(ctx, c, token, said)
 	}
 	if err != nil {
-		return nil, s.failure(c.Name, err)
+		return none, authenticated, s.failure(c.Name, err)
 	}
-	return said, nil
+	return said.person(c.Provider), authenticated, nil
+}
+
+// addUserInfo adds the claims of the UserInfo endpoint. The ID token is enough without them, unless they decide whether
+// the person has an account from a server that was taken over.
+func (s *Service) addUserInfo(ctx context.Context, c connection, token *oauth2.Token, said claims) error {
+	if c.provider.UserInfoEndpoint() == "" {
+		return nil
+	}
+	patience, cancel := context.WithTimeout(ctx, timeout/2)
+	defer cancel()
+	err := said.complete(patience, c.provider, token)
+	if err == nil || errors.Is(err, errOtherSubject) {
+		return err
+	}
+	if person := said.person(c.Provider); c.Imported.Claim != "" && person.FormerID == "" {
+		if u, unread := s.cfg.Users.LinkedAccount(ctx, person.ID); u.ID == "" {
+			return errors.Join(err, unread)
+		}
+	}
+	s.cfg.Log.Warn("the provider's UserInfo endpoint has failed; using the ID token alone",
+		"error", fmt.Sprintf("%.500s", err))
+	return nil
 }
 
 func (s *Service) person(ctx context.Context, identity string) (social.ExternalIdentity, error) {
 	person, ok := s.identities.Open(identity, s.cfg.Now())
 	p, err := s.cfg.Load(ctx)
-	if err == nil && (!ok || person.Issuer != p.Issuer) {
+	if err == nil && (!ok || person.Issuer != p.LinkIssuer()) {
 		err = errExpired
 	}
 	return person, err
@@ -151,9 +188,16 @@ func (s *Service) SignUp(ctx context.Context, in social.ExternalSignUp, device s
 	if err != nil {
 		return social.Session{}, err
 	}
-	return s.cfg.Users.Create(ctx, social.NewUser{
-		Username: in.Username, DisplayName: person.Name, Email: person.Email, Invite: in.Invite, Reason: in.Reason, Device: device, External: person,
-	})
+	n := social.NewUser{
+		Username: in.Username, Email: *cmp.Or(in.Email, &person.Email), Invite: in.Invite, Reason: in.Reason,
+		Device: device, External: person,
+	}
+	if in.DisplayName != nil {
+		n.DisplayName = *in.DisplayName
+	} else if social.FoldName(in.Username) == person.Username { // whoever picks another may not want to be known
+		n.DisplayName = person.Name
+	}
+	return s.cfg.Users.Create(ctx, n)
 }
 
 // Link links that identity to an account, and logs in.

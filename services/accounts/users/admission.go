@@ -1,7 +1,10 @@
 package users
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
+	"errors"
 	"time"
 
 	"grapevine/crdt"
@@ -80,4 +83,25 @@ func (s *Service) recordIP(ctx context.Context, user string) {
 		defer cancel()
 		_, _ = s.rows.Write(ctx, store.Write{Mutations: ms}) // the login matters more
 	}
+}
+
+// spendWork uses up the proof of work of a sign-up, if it needed one. An interrupted sign-up may repeat that.
+func (s *Service) spendWork(ctx context.Context, a social.Admission, user string) error {
+	if a.Work == "" {
+		return nil
+	}
+	w, _ := s.useOnce(ctx, social.Operators, a.WorkExpires, a.Work) // pruning can wait
+	spender := sha256.Sum256([]byte(a.Work + user))
+	w.Mutations[0].Value = spender[:]
+	if _, err := s.rows.Write(ctx, w); !errors.Is(err, store.ErrExists) {
+		return err
+	}
+	rows, err := consistency.GetConfirmed(ctx, s.rows, w.Mutations[0].Key)
+	if err != nil {
+		return err
+	}
+	if first, _ := rows[0].First(); !bytes.Equal(first.Value, spender[:]) {
+		return &social.Error{Kind: social.Forbidden, Field: "proof", Detail: "was used before; solve a new challenge"}
+	}
+	return nil
 }

@@ -22,6 +22,7 @@ const (
 	alertPasskey        = "passkey"
 	alertPasskeyRemoved = "passkey_removed"
 	alertLinked         = "single_sign_on"
+	alertUnlinked       = "single_sign_on_removed"
 	alertAutoDelete     = "auto_delete"
 )
 

@@ -100,7 +100,7 @@ func (s *Service) Security(ctx context.Context, who social.Identity, ref string)
 	if err != nil {
 		return social.Security{}, err
 	}
-	_, isLinked, err := s.links(ctx, a)
+	isLinked, err := s.isLinked(ctx, a)
 	if err != nil {
 		return social.Security{}, err
 	}

@@ -89,7 +89,11 @@ func (s *Service) ownAccount(ctx context.Context, who social.Identity, ref strin
 // Forbidden, for the given field, if the password is wrong.
 func (s *Service) reauthenticate(ctx context.Context, who social.Identity, ref, field, password string) (account, error) {
 	a, err := s.ownAccount(ctx, who, ref)
-	if err != nil || s.methodOf(a, password).replacesPassword() {
+	if err != nil {
+		return a, err
+	}
+	p := s.proofOf(a, password)
+	if err := s.permit(ctx, a, attempt{intent: toConfirm, proof: p}); err != nil || p.method.replacesPassword() {
 		return a, err
 	}
 	ok, err := s.hasPassword(ctx, a, password)

@@ -165,9 +165,9 @@ func (s *Service) matchPeriod(secret, code string) (time.Time, bool) {
 // caller has checked the password, so nobody without it can use up the owner's attempts.
 func (s *Service) checkSecondFactor(ctx context.Context, a account, code string) (err error) {
 	switch keys, err := s.passkeys(ctx, a); {
-	case err != nil, a.Factor == "" && len(keys) == 0, a.method == byPasskey:
+	case err != nil, a.Factor == "" && len(keys) == 0, a.proof.method == byPasskey:
 		return err
-	case s.methodOf(a, code).replacesCode():
+	case s.proofOf(a, code).method.replacesCode():
 		return s.spend(ctx, a, "code "+code)
 	case code == "" && len(keys) > 0:
 		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is required: use a passkey in a browser, or enter a two-factor code or a recovery code"}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
@@ -20,26 +21,28 @@ const maxLinks = 20
 
 var errLinked = social.Errorf(social.Conflict, "your single sign-on already belongs to an account; log in to that one")
 
-func (s *Service) provider(ctx context.Context) (schema.Provider, error) {
-	if s.policy == nil {
-		return schema.Provider{}, nil
-	}
-	return s.policy.Provider(ctx)
+// link is a row that links an account to a person.
+type link struct {
+	key       store.Key
+	issuer    string
+	at        time.Time
+	isEnabled bool // no reset of the password has disabled it
 }
 
-// checkMethod fails if single sign-on is the only way to log in, and an account has used another. A node that cannot tell refuses only accounts with a link,
-// so that it keeps serving communities without a provider.
-func (s *Service) checkMethod(ctx context.Context, a account) error {
-	if a.method == byProvider {
-		return nil
+func (l link) identity() string             { return schema.Other(l.key) }
+func (l link) isOf(p schema.Provider) bool  { return l.issuer == p.LinkIssuer() }
+func (l link) works(p schema.Provider) bool { return l.isOf(p) && l.isEnabled }
+
+func linkRows(user string) store.Range {
+	return schema.Of(schema.FamilyIdentity, user, "", false, maxLinks)
+}
+
+func linksIn(entries []store.Entry, of account) (all []link) {
+	for _, e := range entries {
+		last, _ := e.Row.Last()
+		all = append(all, link{e.Key, string(last.Value), last.Time.Time(), schema.IsAuthorized(e.Row, of.credential)})
 	}
-	p, err := s.provider(ctx)
-	if err != nil {
-		_, _, err = s.links(ctx, a)
-	} else if p.Only {
-		err = social.Errorf(social.Forbidden, "single sign-on is the only way to log in here; log in with %s in a browser", p.Name)
-	}
-	return err
+	return all
 }
 
 // linkedTo returns the oldest account of an identity, or the zero account, and whether its link has outlasted the resets of its password.
@@ -65,7 +68,10 @@ func (s *Service) linkedTo(ctx context.Context, identity string) (none account, 
 }
 
 // ProviderTicket returns a ticket for the account of a person, or the zero Ticket if none is linked. It succeeds once for each flow.
-func (s *Service) ProviderTicket(ctx context.Context, person social.ExternalIdentity, flow string) (none social.Ticket, _ error) {
+// authenticated is when the provider last checked the person's credentials, or zero if that is not known.
+func (s *Service) ProviderTicket(
+	ctx context.Context, person social.ExternalIdentity, flow string, authenticated time.Time,
+) (none social.Ticket, _ error) {
 	a, isEnabled, err := s.linkedTo(ctx, person.ID)
 	if err == nil && a.user.ID == "" {
 		// The claim of the former server may be one that people can change, so it counts only until the subject is known.
@@ -79,7 +85,7 @@ func (s *Service) ProviderTicket(ctx context.Context, person social.ExternalIden
 	if err != nil || !isEnabled {
 		return none, err
 	}
-	return s.newTicket(a, byProvider), nil
+	return s.newTicket(a, byProvider, authenticated), nil
 }
 
 // identityRows returns the mutations for a link and for its reverse index row.
@@ -104,42 +110,57 @@ func (s *Service) link(ctx context.Context, a account, person social.ExternalIde
 	return nil
 }
 
-// links returns the keys of an account's links, and whether one of them logs in through the current provider. If there are any, that must be known.
-func (s *Service) links(ctx context.Context, a account) (keys []store.Key, isLinked bool, _ error) {
-	entries, err := txn.ScanSerial(ctx, s.rows, schema.Of(schema.FamilyIdentity, a.user.ID, "", false, maxLinks))
-	if err != nil || len(entries) == 0 {
-		return nil, false, err
-	}
-	p, err := s.provider(ctx)
-	for _, e := range entries {
-		last, _ := e.Row.Last()
-		keys, isLinked = append(keys, e.Key), isLinked || string(last.Value) == p.Issuer && schema.IsAuthorized(e.Row, a.credential)
-	}
-	return keys, isLinked, err
+func (s *Service) links(ctx context.Context, a account) ([]link, error) {
+	entries, err := txn.ScanSerial(ctx, s.rows, linkRows(a.user.ID))
+	return linksIn(entries, a), err
 }
 
-// LinkAndLogIn is LogIn, and links the account to a person. It takes a password even if single sign-on is the only way, until the account has a link.
-func (s *Service) LinkAndLogIn(ctx context.Context, person social.ExternalIdentity, c social.Credentials, device string) (none social.Session, _ error) {
-	a, err := s.identify(ctx, c.Username, c.Password)
-	if err == nil {
-		err = s.standingError(ctx, a)
+// isLinked reports whether the current provider logs in to an account.
+func (s *Service) isLinked(ctx context.Context, a account) (bool, error) {
+	all, err := s.links(ctx, a)
+	if len(all) == 0 {
+		return false, err
 	}
+	p, err := s.provider(ctx)
+	return slices.ContainsFunc(all, func(l link) bool { return l.works(p) }), err
+}
+
+// replaceLinks makes a person's link the only one of an account.
+func (s *Service) replaceLinks(ctx context.Context, a account, person social.ExternalIdentity) error {
+	all, err := s.links(ctx, a)
 	if err != nil {
-		return none, err
+		return err
 	}
-	holder, _, err := s.linkedTo(ctx, person.ID)
-	if err != nil || holder.user.ID != "" && holder.user.ID != a.user.ID {
-		return none, cmp.Or(err, error(errLinked))
+	var replaced []store.Key
+	for _, l := range all {
+		replaced = append(replaced, l.key)
 	}
-	replaced, isLinked, err := s.links(ctx, a)
-	if err == nil && isLinked && holder.user.ID == "" {
-		err = social.Errorf(social.Conflict, "the account is linked to another single sign-on; unlink that in its settings, or reset its password")
+	return s.link(ctx, a, person, replaced...)
+}
+
+// unlink removes an account's links, and tells its owner.
+func (s *Service) unlink(ctx context.Context, a account) error {
+	all, err := s.links(ctx, a)
+	if len(all) == 0 {
+		return err
 	}
+	var ms []store.Mutation
+	for _, l := range all {
+		ms = append(ms, store.Mutation{Key: l.key, Op: store.Remove})
+	}
+	return s.alert(ctx, a, alertUnlinked, s.updateCredential(ctx, a.user.ID, ms))
+}
+
+// LinkAndLogIn is LogIn, and links the account to a person. It takes a password even if single sign-on is the only
+// way, until the account has a link.
+func (s *Service) LinkAndLogIn(ctx context.Context, person social.ExternalIdentity, c social.Credentials,
+	device string) (none social.Session, _ error) {
+	a, err := s.enter(ctx, c.Username, c.Password, attempt{intent: toLink, person: person})
 	if err == nil {
 		err = s.finishLogin(ctx, a, c.Password, c.Code)
 	}
 	if err == nil {
-		err = s.alert(ctx, a, alertLinked, s.link(ctx, a, person, replaced...))
+		err = s.alert(ctx, a, alertLinked, s.replaceLinks(ctx, a, person))
 	}
 	if err != nil {
 		return none, err
@@ -161,15 +182,7 @@ func (s *Service) Unlink(ctx context.Context, who social.Identity, ref, password
 	case a.PHC == "":
 		return social.Errorf(social.Conflict, "the account has no password; set one first")
 	}
-	keys, _, err := s.links(ctx, a)
-	ms := make([]store.Mutation, len(keys))
-	for i, k := range keys {
-		ms[i] = store.Mutation{Key: k, Op: store.Remove}
-	}
-	if err != nil {
-		return err
-	}
-	return s.updateCredential(ctx, who.User, ms)
+	return s.unlink(ctx, a)
 }
 
 // writeAccount writes the rows of a new account. That of a person is in the slot of the identity, so one transaction can see that it is the only one.

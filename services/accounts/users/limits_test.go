@@ -61,7 +61,7 @@ func TestEveryCheckOfAPasswordLimitsParallelGuesses(t *testing.T) {
 			return err
 		},
 		"appeal": func(f fixture, _ social.Identity) error {
-			_, _, err := f.Suspension(ctx, "ann", wrong)
+			_, _, err := f.Suspension(ctx, social.Credentials{Username: "ann", Password: wrong})
 			return err
 		},
 		"repeat a sign-up": func(f fixture, _ social.Identity) error {

@@ -58,27 +58,24 @@ func (s *Service) suspensionError(ctx context.Context, a account) error {
 }
 
 // lockedOut authenticates the owner of a suspended or disabled account, who has no token.
-func (s *Service) lockedOut(ctx context.Context, username, password string) (account, error) {
-	a, err := s.identify(ctx, username, password)
-	if err == nil && a.suspension == "" {
-		err = social.Errorf(social.Conflict, "the account is not suspended; log in and use its token")
+func (s *Service) lockedOut(ctx context.Context, c social.Credentials) (account, error) {
+	a, err := s.enter(ctx, c.Username, c.Password, attempt{intent: toActLockedOut})
+	if err == nil {
+		err = s.checkSecondFactor(ctx, a, c.Code)
 	}
 	return a, err
 }
 
 // Suspension authenticates the owner of a suspended or disabled account for an appeal, and also returns the id of the action.
-func (s *Service) Suspension(ctx context.Context, username, password string) (who social.Identity, action string, err error) {
-	a, err := s.lockedOut(ctx, username, password)
+func (s *Service) Suspension(ctx context.Context, c social.Credentials) (who social.Identity, action string, _ error) {
+	a, err := s.lockedOut(ctx, c)
 	return social.Identity{User: a.user.ID}, a.suspension, err
 }
 
 // AsLockedOut authenticates the owner of a suspended or disabled account as a login would. It returns the context of
 // WithOwner, for exporting or deleting the account.
 func (s *Service) AsLockedOut(ctx context.Context, c social.Credentials) (context.Context, social.Identity, error) {
-	a, err := s.lockedOut(ctx, c.Username, c.Password)
-	if err == nil {
-		err = s.checkSecondFactor(ctx, a, c.Code)
-	}
+	a, err := s.lockedOut(ctx, c)
 	if err != nil {
 		return ctx, social.Identity{}, err
 	}

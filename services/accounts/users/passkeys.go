@@ -126,13 +126,3 @@ func (s *Service) RemovePasskey(ctx context.Context, who social.Identity, ref, i
 		return err
 	}))
 }
-
-// HasSecondFactor reports whether an account has an authenticator app or a passkey.
-func (s *Service) HasSecondFactor(ctx context.Context, user string) (bool, error) {
-	a, err := s.latest(ctx, user)
-	if err != nil || a.Factor != "" {
-		return err == nil, err
-	}
-	keys, err := s.passkeys(ctx, a)
-	return len(keys) > 0, err
-}

@@ -204,7 +204,14 @@ func (s *Service) AskForReset(ctx context.Context, username, address string) (er
 func (s *Service) ResetMessages(ctx context.Context, username, address string) (messages []social.MailMessage, _ error) {
 	accounts, err := s.addressees(ctx, username, address)
 	for _, a := range accounts {
-		if schema.ResetAddress(a.credential) != "" && (address == "" || strings.EqualFold(a.Email, address)) {
+		if schema.ResetAddress(a.credential) == "" || address != "" && !strings.EqualFold(a.Email, address) {
+			continue
+		}
+		switch refused := s.permit(ctx, a, attempt{intent: toReset, proof: proof{method: byMailedCode}}); {
+		case social.KindOf(refused) == social.Forbidden:
+		case refused != nil:
+			return nil, refused
+		default:
 			code := s.resetCode(a, purposeReset, mailedLife)
 			messages = append(messages, social.MailMessage{
 				Template: social.MailReset, To: a.Email, Username: a.user.Username, Code: code.Code, Path: code.URL, Languages: a.languages,
@@ -298,6 +305,13 @@ func (s *Service) Reset(ctx context.Context, code, password string) error {
 	a, p, err := s.openCode(ctx, code)
 	if err == nil && p == purposeConfirm {
 		err = errNoCode
+	}
+	try := attempt{intent: toReset, proof: proof{method: byStaffCode}}
+	if p == purposeReset {
+		try.proof.method = byMailedCode
+	}
+	if err == nil {
+		err = s.permit(ctx, a, try)
 	}
 	if err != nil {
 		return err

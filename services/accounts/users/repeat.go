@@ -47,7 +47,7 @@ func (s *Service) repeated(ctx context.Context, n social.NewUser) (social.Sessio
 	a, err := accountOf(id, rows)
 	// A repeated sign-up must not bypass the checks of a login. If they apply, the name is reported
 	// as taken.
-	if err != nil || a.user.Name() != n.Username || a.Factor+a.LastPasskey != "" || s.checkMethod(ctx, a) != nil || a.suspension != "" {
+	if err != nil || a.user.Name() != n.Username || s.permit(ctx, a, attempt{intent: toRepeatSignUp}) != nil {
 		return social.Session{}, false, err
 	}
 	return s.replaySignUp(ctx, n, a)

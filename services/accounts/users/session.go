@@ -93,6 +93,9 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 	}
 	if s.policy != nil {
 		admitted, err := s.policy.Admit(ctx, n)
+		if err == nil {
+			err = s.spendWork(ctx, admitted, u.ID)
+		}
 		if err != nil {
 			return social.Session{}, s.releaseOnFailure(ctx, u.Username, claim, err)
 		}
@@ -107,7 +110,7 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldDefaultLanguage, n.Language))
 	}
 	languages := social.Languages(n.Language).Then(social.RequestLanguages(ctx))
-	if n.External.EmailVerified {
+	if n.HasVerifiedEmail() {
 		ms[1].Fields = append(newAddressFields("", languages), schema.Text(schema.FieldEmail, n.Email))
 		ms = append(ms, store.Mutation{Key: schema.Address(u.ID, n.Email), Op: store.Put})
 	} else if n.Email != "" {
@@ -120,7 +123,7 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 	}
 	// The account does not depend on the email: a member can ask for another code, and an applicant
 	// gets one with the approval.
-	if n.Email != "" && !n.External.EmailVerified && s.mail != nil && s.limitConfirmation(ctx, n.Email) == nil {
+	if n.Email != "" && !n.HasVerifiedEmail() && s.mail != nil && s.limitConfirmation(ctx, n.Email) == nil {
 		_ = s.sendConfirmation(ctx, account{user: u, CredentialRecord: schema.CredentialRecord{PHC: phc, NewEmail: n.Email}}, languages)
 	}
 	return session, nil
@@ -172,17 +175,11 @@ func (s *Service) startSession(ctx context.Context, a account, device string) so
 // checkLogin returns the account for a username or an e-mail address if the password is correct and
 // the account may log in.
 func (s *Service) checkLogin(ctx context.Context, name, password string) (account, error) {
-	a, err := s.identify(ctx, name, password)
-	if err == nil {
-		err = s.checkMethod(ctx, a)
-	}
-	if err == nil {
-		err = s.standingError(ctx, a)
-	}
+	a, err := s.enter(ctx, name, password, attempt{intent: toLogIn})
 	if err == nil {
 		s.recordIP(ctx, a.user.ID)
 	}
-	if err == nil && a.method == byPassword && isBcrypt(a.PHC) {
+	if err == nil && a.proof.method == byPassword && isBcrypt(a.PHC) {
 		_ = s.rehash(ctx, a, password) // the next login retries
 	}
 	return a, err
@@ -211,8 +208,7 @@ func (s *Service) verifyPassword(ctx context.Context, username, password string)
 	if err != nil && social.KindOf(err) != social.NotFound {
 		return a, err
 	}
-	if m := s.methodOf(a, password); m.replacesPassword() {
-		a.method = m
+	if a.proof = s.proofOf(a, password); a.proof.method.replacesPassword() {
 		return a, nil
 	}
 	ok, err := s.guess(ctx, cmp.Or(a.user.ID, guessID("name", name)), password, a.PHC)
@@ -232,7 +228,7 @@ type account struct {
 	languages social.Languages
 	schema.CredentialRecord
 	credential crdt.Row
-	method     method // by which verifyPassword has accepted it
+	proof      proof // by which verifyPassword has accepted it
 }
 
 // account returns the account that holds a name.

@@ -32,18 +32,22 @@ const (
 	byProvider                  // it replaces the password
 	bySecurityKey               // it replaces the code
 	byPasskey                   // it replaces both
+	byMailedCode                // a code that resets the password; there is no ticket
+	byStaffCode                 // likewise, from a moderator or the operator
 )
 
 const (
 	ticketPrefix = "gvt_"
-	ticketSigned = 1 + 4 + 8 // bytes of the method, the expiry and a nonce
+	ticketSigned = 1 + 4 + 4 + 4 // bytes of the method, the expiry, the time of authentication and a nonce
 )
 
-func (s *Service) newTicket(a account, m method) social.Ticket {
+// newTicket returns a ticket for an owner who authenticated at a time, which is zero if it is not known.
+func (s *Service) newTicket(a account, m method, at time.Time) social.Ticket {
 	signed := make([]byte, ticketSigned)
 	rand.Read(signed)
 	signed[0] = byte(m)
 	binary.BigEndian.PutUint32(signed[1:], uint32(s.now().Add(TicketLife).Unix()))
+	binary.BigEndian.PutUint32(signed[5:], uint32(max(at.Unix(), 0)))
 	return social.Ticket{Ticket: signTicket(s.secrets.Load().Current(), signed, a), Username: a.user.Username}
 }
 
@@ -53,18 +57,21 @@ func signTicket(secret secrets.Secret, signed []byte, a account) string {
 	return ticketPrefix + base64.RawURLEncoding.EncodeToString(slices.Concat(signed, mac.Sum(nil)[:20]))
 }
 
-// methodOf returns the method of an account's valid ticket, and byPassword for any other text.
-func (s *Service) methodOf(a account, text string) method {
+// proofOf returns the proof in an account's valid ticket, and that of a password for any other text.
+func (s *Service) proofOf(a account, text string) proof {
+	password := proof{method: byPassword, isRecent: true}
 	b, _ := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, ticketPrefix))
 	if len(b) < ticketSigned || s.now().Unix() >= int64(binary.BigEndian.Uint32(b[1:])) {
-		return byPassword
+		return password
 	}
 	for _, secret := range s.secrets.Load().Accepted() {
 		if hmac.Equal([]byte(text), []byte(signTicket(secret, b[:ticketSigned], a))) {
-			return method(b[0])
+			// The previous release has random bytes in place of the time.
+			age := s.now().Sub(time.Unix(int64(binary.BigEndian.Uint32(b[5:])), 0))
+			return proof{method: method(b[0]), isRecent: method(b[0]) != byProvider || age.Abs() < TicketLife}
 		}
 	}
-	return byPassword
+	return password
 }
 
 func (m method) replacesPassword() bool { return m == byProvider || m == byPasskey }
@@ -87,7 +94,7 @@ func (s *Service) spend(ctx context.Context, a account, secret string, further .
 
 // spendPassword spends the password of a login if it is a ticket.
 func (s *Service) spendPassword(ctx context.Context, a account, password string) error {
-	if a.method == byPassword {
+	if a.proof.method == byPassword {
 		return nil
 	}
 	return s.spend(ctx, a, password)

@@ -51,6 +51,8 @@ type Policy interface {
 	IPDays(ctx context.Context) (int, error)
 	// Provider returns the community's provider of single sign-on.
 	Provider(ctx context.Context) (schema.Provider, error)
+	// RequiresStaffTwoFactor returns the setting of that name.
+	RequiresStaffTwoFactor(ctx context.Context) (bool, error)
 	// StaffSeen notes that a moderator or an admin has made a request.
 	StaffSeen()
 	// Staff returns the ids of the accounts to notify of a sign-up.

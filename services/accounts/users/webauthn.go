@@ -65,7 +65,7 @@ func holderOf(a account, keys ...passkey) keyHolder {
 	h := keyHolder{User: a.user, handle: []byte(a.user.ID)}
 	for _, k := range keys {
 		c := webauthn.Credential{ID: k.CredentialID, PublicKey: k.PublicKey}
-		c.Flags.BackupEligible, c.Authenticator.SignCount = k.BackupEligible, schema.SignCountOf(k.Row)
+		c.Authenticator.SignCount = schema.SignCountOf(k.Row)
 		for _, t := range k.Transports {
 			c.Transport = append(c.Transport, protocol.AuthenticatorTransport(t))
 		}
@@ -147,7 +147,7 @@ func (s *Service) PasskeyChallenge(ctx context.Context, first social.FirstFactor
 	if first == (social.FirstFactor{}) {
 		return social.WebAuthnOptions{PublicKey: options.Response}, nil
 	}
-	a, err := s.identify(ctx, first.Username, first.Password)
+	a, err := s.enter(ctx, first.Username, first.Password, attempt{intent: toListKeys})
 	if err != nil {
 		return none, err
 	}
@@ -208,7 +208,7 @@ func (s *Service) PasskeyTicket(ctx context.Context, r social.WebAuthnResponse) 
 	if err != nil {
 		return none, err
 	}
-	return s.newTicket(a, m), nil
+	return s.newTicket(a, m, s.now()), nil
 }
 
 func (s *Service) findPasskey(ctx context.Context, user string, credentialID []byte) (a account, none passkey, err error) {
@@ -233,8 +233,10 @@ func (s *Service) verifyAssertion(a account, key passkey, answer *protocol.Parse
 	if err != nil {
 		return err
 	}
+	// WebAuthn says that this flag never changes, but password managers have changed it. Nothing here depends on it.
+	holder.keys[0].Flags.BackupEligible = answer.Response.AuthenticatorData.Flags.HasBackupEligible()
 	if key.IsImported {
-		holder.handle, holder.keys[0].Flags.BackupEligible = answer.Response.UserHandle, answer.Response.AuthenticatorData.Flags.HasBackupEligible()
+		holder.handle = answer.Response.UserHandle
 	}
 	c, err := party.ValidateLogin(holder, webauthn.SessionData{Challenge: page.Challenge, UserID: holder.handle}, answer)
 	switch {

@@ -23,14 +23,14 @@ func requested(all []entry, q social.NotificationQuery) []entry {
 	return slices.DeleteFunc(all, entry.ofModeration)
 }
 
-// permitted removes the notifications for staff if who has no role.
+// permitted removes the notifications for staff unless who may use a role.
 func (s *Service) permitted(ctx context.Context, who social.Identity, all []entry) ([]entry, error) {
 	forStaff := func(e entry) bool { return social.NotificationInfo(e.stored.Kind).ForStaff }
 	if !slices.ContainsFunc(all, forStaff) {
 		return all, nil
 	}
-	self, err := s.users.GetMany(ctx, []string{who.User})
-	if err != nil || len(self) == 1 && self[0].Role.Rank() > 0 {
+	_, err := s.users.CheckRole(ctx, who.User, social.RoleModerator)
+	if kind := social.KindOf(err); kind != social.Forbidden && kind != social.NotFound {
 		return all, err
 	}
 	return slices.DeleteFunc(all, forStaff), nil

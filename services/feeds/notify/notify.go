@@ -40,6 +40,8 @@ type Directory interface {
 	// GetMany returns the users with these ids in the same order, without those that do
 	// not exist.
 	GetMany(ctx context.Context, ids []string) ([]social.User, error)
+	// CheckRole fails with Forbidden unless an account may now use at least a role.
+	CheckRole(ctx context.Context, user string, least social.Role) (social.User, error)
 }
 
 // Relations looks up the accounts hidden from a reader.

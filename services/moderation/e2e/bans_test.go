@@ -147,7 +147,7 @@ func TestSigningUpCanRequireAnAddressAndAProofOfWork(t *testing.T) {
 			found := testenv.Must(altcha.SolveChallenge(c.Challenge, c.Salt, altcha.SHA256, int(c.MaxNumber), 0, nil))
 			return base64.StdEncoding.EncodeToString(schema.Document(altcha.Payload{Algorithm: c.Algorithm, Challenge: c.Challenge, Number: int64(found.Number), Salt: c.Salt, Signature: c.Signature}))
 		}
-		try := func(name, proof string) (any, error) {
+		try := func(name, proof string) (client.SignedUp, error) {
 			return w.As(simcluster.Visitor, 0).SignUp(ctx, client.SignUp{Username: name, Password: simcluster.Password, Proof: proof})
 		}
 		old := solve(c)
@@ -156,7 +156,11 @@ func TestSigningUpCanRequireAnAddressAndAProofOfWork(t *testing.T) {
 
 		advanceClocks(w, social.UnconfirmedDays*24*time.Hour) // which frees the name
 		w.Refused(403, "expired")(try("cyd", old))
-		w.Succeeds(try("cyd", solve(testenv.Must(w.As(simcluster.Visitor, 2).SignUpChallenge(ctx, "cyd")))))
+		fresh := solve(testenv.Must(w.As(simcluster.Visitor, 2).SignUpChallenge(ctx, "cyd")))
+		w.Tokens["cyd"] = testenv.Must(try("cyd", fresh)).Session.Token
+		w.Succeeds(w.As("cyd", 0).UpdateUser(ctx, client.Me, client.UserPatch{Username: new("renamed")}))
+		w.Settle()
+		w.Refused(403, "used before")(try("cyd", fresh))
 		w.PostText("eve", 3, "still here")
 	})
 }

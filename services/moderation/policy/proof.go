@@ -13,7 +13,7 @@ import (
 	"grapevine/services/social"
 )
 
-// A challenge is signed for one username, which can be taken only once. So no node has to remember which were used.
+// A challenge is signed for one username, and not stored. The accounts service records its use.
 const (
 	challengeLife = 20 * time.Minute
 	// maxGuesses takes a phone a few seconds.
@@ -32,16 +32,27 @@ func (s *Service) Challenge(username string) (social.Challenge, error) {
 	return social.Challenge(c), err
 }
 
-func (s *Service) checkProof(n social.NewUser) error {
+// checkProof returns the challenge that a sign-up has solved, and its expiry.
+func (s *Service) checkProof(n social.NewUser) (challenge string, expires time.Time, _ error) {
 	if n.Proof == "" {
-		return social.Errorf(social.Forbidden, "this community requires a proof of work; sign up in its web app at %s/join, or send the solution of a challenge as proof", strings.TrimSuffix(s.PublicURL, "/"))
+		return "", expires, social.Errorf(social.Forbidden,
+			"this community requires a proof of work; "+
+				"sign up in its web app at %s/join, or send the solution of a challenge as proof",
+			strings.TrimSuffix(s.PublicURL, "/"))
 	}
 	var solution altcha.Payload
 	plain, _ := base64.StdEncoding.DecodeString(n.Proof) // what is malformed has no expiry
 	_ = json.Unmarshal(plain, &solution)
-	expires, _ := strconv.ParseInt(altcha.ExtractParams(solution).Get("expires"), 10, 64)
-	if solved, _ := altcha.VerifySolutionSafe(n.Proof, challengeKey(s.Secrets.Load().Current(), n.Username), false); !solved || s.Now().Unix() > expires {
-		return &social.Error{Kind: social.Forbidden, Field: "proof", Detail: "is wrong, has expired, or is for another username; solve a new challenge"}
+	seconds, _ := strconv.ParseInt(altcha.ExtractParams(solution).Get("expires"), 10, 64)
+	expires = time.Unix(seconds, 0)
+	// Digits that are moved from the number to the salt leave the solution valid, and would extend its life.
+	isCurrent := !s.Now().After(expires) && expires.Sub(s.Now()) < 2*challengeLife
+	solved, _ := altcha.VerifySolutionSafe(n.Proof, challengeKey(s.Secrets.Load().Current(), n.Username), false)
+	if !solved || !isCurrent {
+		return "", expires, &social.Error{
+			Kind: social.Forbidden, Field: "proof",
+			Detail: "is wrong, has expired, or is for another username; solve a new challenge",
+		}
 	}
-	return nil
+	return solution.Challenge, expires, nil
 }

@@ -1,10 +1,15 @@
 package policy
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // Provider returns the community's provider of single sign-on. It fails only on a node that has never read the rules.
@@ -45,4 +50,33 @@ func forMethod(settings social.Settings, n social.NewUser) (social.Settings, err
 		return settings, social.Errorf(social.Forbidden, "single sign-on is the only way to sign up here; log in with %s in a browser", sso.Name)
 	}
 	return settings, nil
+}
+
+// IdentityHash returns the value of a rule in social.BlockedMailboxes that blocks a person at a provider.
+func IdentityHash(identity string) string {
+	return fmt.Sprintf("%x", sha256.Sum256([]byte("identity "+identity)))
+}
+
+// checkPerson refuses a person whose identity is blocked, or whose address at the provider is, whichever they enter.
+func (s *Service) checkPerson(ctx context.Context, inUse []social.SignUpList, person social.ExternalIdentity) error {
+	if person.ID == "" {
+		return nil
+	}
+	var ranges []store.Range
+	if slices.Contains(inUse, social.BlockedMailDomains) {
+		ranges = covering(social.BlockedMailDomains, person.Email)
+	}
+	if slices.Contains(inUse, social.BlockedMailboxes) {
+		ranges = append(ranges, covering(social.BlockedMailboxes, person.Email)...)
+		for _, id := range []string{person.ID, cmp.Or(person.FormerID, person.ID)} {
+			value := schema.RuleValue(IdentityHash(id))
+			ranges = append(ranges, schema.SignUpRules(social.BlockedMailboxes, value, "", true, social.MaxPage))
+		}
+	}
+	rules, err := s.ReadRules(ctx, ranges...)
+	blocks := func(r social.SignUpRule) bool { return r.InForce(s.Now()) && r.Effect != social.EffectApproval }
+	if slices.ContainsFunc(rules, blocks) {
+		return social.Errorf(social.Forbidden, "this community accepts no sign-up from you; contact the moderators")
+	}
+	return err
 }

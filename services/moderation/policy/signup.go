@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/ratelimit"
@@ -59,17 +60,24 @@ func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (a social.A
 	case err == nil:
 		invite, err = s.checkMode(ctx, settings.SignUp, n.Invite)
 	}
+	var work string
+	var expires time.Time
 	if err == nil && settings.ProofOfWork {
-		err = s.checkProof(n)
+		work, expires, err = s.checkProof(n)
 	}
 	if err != nil {
 		return a, invite, err
 	}
-	if a, err = s.applyLists(ctx, further.lists, n.Email, ratelimit.Client(ctx)); errors.Is(err, store.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) {
+	if a, err = s.applyLists(ctx, further.lists, n.Email, ratelimit.Client(ctx)); err == nil {
+		err = s.checkPerson(ctx, further.lists, n.External)
+	}
+	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) {
 		a, err = social.Admission{NeedsApproval: true, Why: "The rules for sign-ups could not be reached"}, nil
 	}
+	a.Work, a.WorkExpires = work, expires
 	a.NeedsApproval = a.NeedsApproval || settings.SignUp == social.SignUpApproval && invite.Code == ""
-	if a.NeedsConfirmation = (a.NeedsConfirmation || settings.RequireEmail) && !n.External.EmailVerified; err == nil && a.NeedsConfirmation && n.Email == "" {
+	a.NeedsConfirmation = (a.NeedsConfirmation || settings.RequireEmail) && !n.HasVerifiedEmail()
+	if err == nil && a.NeedsConfirmation && n.Email == "" {
 		err = errNoAddress
 	}
 	return a, invite, err

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -67,7 +68,12 @@ type Provider struct {
 	social.Provider                  // without the secret
 	SealedSecret    []byte           `json:"sealed_secret,omitempty"`
 	Imported        ImportedProvider `json:"imported,omitzero"`
+	// Moves has, for each issuer that has taken over the links of an earlier one, that one. It outlasts a removal.
+	Moves map[string]string `json:"moves,omitempty"`
 }
+
+// LinkIssuer returns the issuer under which the provider's links are stored.
+func (p Provider) LinkIssuer() string { return cmp.Or(p.Moves[p.Issuer], p.Issuer) }
 
 // ImportedProvider is what only a server that was taken over has configured.
 type ImportedProvider struct {

@@ -52,6 +52,9 @@ var DisabledAutoDelete = feature(Feature{
 	Name: "disabling automatic deletion by a password reset", Version: 6, Before: written,
 })
 
+// MovedIssuers is Provider.Moves.
+var MovedIssuers = feature(Feature{Name: "keeping the links to single sign-on when its issuer changes", Version: 6})
+
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 

@@ -33,6 +33,7 @@ type Service struct {
 	Store Store
 	Users interface {
 		Reclaim(ctx context.Context, name, user string) error
+		LinkedAccount(ctx context.Context, identity string) (social.User, error)
 		Restored(credential store.Entry) (_ store.Entry, readable bool)
 	}
 	Graph interface {

@@ -35,6 +35,7 @@ const (
 	restored
 	requested // the follow was requested again instead
 	nameTaken // of a bucket
+	linkTaken // by the account that a person has made since
 )
 
 func restoredIf(ok bool) verdict {
@@ -99,6 +100,9 @@ func (a account) decide(ctx context.Context, row plan.Row) (o outcome, err error
 		o.note = a.whyLeftOut(row.Key)
 	case o.verdict == nameTaken:
 		o.note = fmt.Sprintf("the bucket %s and its objects were left out, because another account has that name now", schema.Other(row.Key))
+	case o.verdict == linkTaken:
+		o.note = "its link to single sign-on was left out, because that person has another account now; to move it, " +
+			"run `grapevine community sso link @NAME --from @OTHER --secret-file FILE`"
 	case o.verdict == restored && o.existed && row.Key.Family == schema.FamilyFollowing: // it must not get a request as well
 		o.rows = []store.Entry{row.Entry}
 	case o.verdict == restored:
@@ -187,12 +191,22 @@ func (a account) judge(ctx context.Context, row plan.Row) (_ verdict, exists boo
 		v, err = a.judgePost(ctx, row)
 	case row.Key.Family == schema.FamilyNotification:
 		v, err = a.judgeNotification(ctx, row)
+	case row.Key.Family == schema.FamilyIdentity:
+		v, err = a.judgeLink(ctx, row)
 	case actor == a.id:
 		v, err = a.judgeOwn(ctx, row, post)
 	default:
 		v, err = a.judgeOthers(ctx, row, actor, post)
 	}
 	return v, exists, err
+}
+
+// judgeLink leaves a person's logins with the account that has them now.
+func (a account) judgeLink(ctx context.Context, row plan.Row) (verdict, error) {
+	if holder, err := a.Users.LinkedAccount(ctx, schema.Other(row.Key)); err != nil || holder.ID != "" {
+		return linkTaken, err
+	}
+	return a.judgeOwn(ctx, row, crdt.Row{})
 }
 
 // needs returns the rows that a row depends on, apart from the accounts and posts in its key.

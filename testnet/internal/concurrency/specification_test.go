@@ -634,6 +634,7 @@ var exempt = map[string]each{
 	},
 	"it needs an authenticator or a provider; services/accounts races the steps that work once": {
 		`POST /v1/passkeys/tickets`, `POST /v1/users/{user}/passkeys`, `POST /v1/users/{user}/passkeys/{id}/remove`, `POST /v1/sso/tickets`, `POST /v1/sso/accounts`,
+		`PUT /v1/cluster/sso/links/{account}`, `DELETE /v1/cluster/sso/links/{account}`,
 		`POST /v1/sso/links`, `POST /v1/users/{user}/sso/unlink`, `PUT /v1/cluster/sso`, `DELETE /v1/cluster/sso`,
 	},
 	"it checks the password, and then is DELETE /v1/users/{user}":                              {`POST /v1/users/{user}/deletion`},

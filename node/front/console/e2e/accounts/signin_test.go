@@ -101,8 +101,9 @@ func TestSingleSignOnInTheWebAppAndForApps(t *testing.T) {
 	p.Click("#sso")
 	p.Send("#provider", "login", "grace")
 	p.Has("#signup-name", "grace")
+	p.Has("#display", "GRACE")
 	p.CheckLayout("sso-new")
-	p.Send("#signup")
+	p.Send("#signup", "display_name", "Amazing")
 	p.Shows("#account", "@grace")
 
 	visit(p, site, "/settings/account")
@@ -123,6 +124,9 @@ func TestSingleSignOnInTheWebAppAndForApps(t *testing.T) {
 	app.Shows("#handle", "@ada")
 	app.Click("#authorize")
 	app.Visible("#authorization-code")
+	visit(app, site, consentPage(ada)+"&force_login=true")
+	app.Click("#sso")
+	app.Visible("#provider")
 
 	provider.Stop()
 	for _, path := range []string{consentPage(ada), "/login"} {
@@ -132,4 +136,21 @@ func TestSingleSignOnInTheWebAppAndForApps(t *testing.T) {
 	}
 	p.Reload()
 	p.Shows("main", "grace@mail.example")
+}
+
+func TestLoggingOutMakesTheProviderAskAgain(t *testing.T) {
+	t.Parallel()
+	s, site := balanced(t)
+	provider := signintest.StartProvider(t, site)
+	operator := &browsertest.Account{T: t, URL: s.Cluster.URLs[0], Token: config.Secret{1}.OperatorToken()}
+	operator.Call("PUT", "/v1/cluster/sso", provider.Provider)
+	p := browsertest.Open(s.Browser, t, site+"/login")
+	p.Click("#sso")
+	p.Send("#provider", "login", "grace")
+	p.Send("#signup")
+	p.Shows("#account", "@grace")
+	p.LogOut()
+	visit(p, site, "/login")
+	p.Click("#sso")
+	p.Visible("#provider")
 }

@@ -21,12 +21,12 @@ export const credentials = ({ username = '', password = '' }: Values) => ({
 
 interface Applicant {
   email?: string;
-  isExternal: boolean;
+  isConfirmed: boolean;
   needsApproval: boolean;
 }
 
 /** Takes the place of the form, and the focus, which was in that. */
-function Awaiting({ email = '', isExternal, needsApproval }: Applicant) {
+function Awaiting({ email = '', isConfirmed, needsApproval }: Applicant) {
   const ref = useRef<HTMLElement>(null);
   useLayoutEffect(() => ref.current?.focus(), []);
   return (
@@ -40,16 +40,14 @@ function Awaiting({ email = '', isExternal, needsApproval }: Applicant) {
         <>
           {' '}
           <p>{t('You can log in once a moderator has approved your account.')}</p>
-          <p hidden={isExternal}>
+          <p hidden={isConfirmed}>
             {email
               ? t('You will be told by email. Open the link in the email to {email} to confirm your address.', { email })
               : t('You gave no email address, so try logging in later.')}
           </p>
         </>
       ) : (
-        <p>
-          {isExternal ? t('Confirm your email address') : t('Open the link in the email to {email} to confirm your address.', { email })}
-        </p>
+        <p>{t('Open the link in the email to {email} to confirm your address.', { email })}</p>
       )}
     </section>
   );
@@ -61,12 +59,19 @@ async function signUpBySignOn(body: Schemas['ExternalSignUp']) {
   return user;
 }
 
+/** Somebody whom the provider of single sign-on has authenticated, with what it says about them. */
+export interface Person {
+  identity: string;
+  username: string;
+  display_name?: string;
+  email?: string;
+}
+
 interface Props {
   invite: string;
   /** Leads the new member on. */
   onJoin: () => void;
-  /** A person whom the provider of single sign-on has authenticated. */
-  person?: { identity: string; username: string };
+  person?: Person;
 }
 
 export function SignUpForm({ invite, onJoin, person }: Props) {
@@ -83,10 +88,18 @@ export function SignUpForm({ invite, onJoin, person }: Props) {
     const proof =
       !person && (await loadCommunity()).settings.proof_of_work ? await (await import('./proof')).prove(who.username) : undefined;
     const joining = person
-      ? signUpBySignOn({ ...person, username: who.username, invite, reason })
+      ? signUpBySignOn({
+          identity: person.identity,
+          username: who.username,
+          display_name: display_name ?? '',
+          email: email ?? '',
+          invite,
+          reason,
+        })
       : signUp({ ...who, display_name, email, invite, reason, proof });
     const user = await joining.catch(reworded(ofSignUp(who.username)));
-    if (user.standing) return setApplicant({ email, isExternal: Boolean(person), needsApproval: needsApproval || !user.unconfirmed });
+    if (user.standing)
+      return setApplicant({ email, isConfirmed: Boolean(person && !user.unconfirmed), needsApproval: needsApproval || !user.unconfirmed });
     onJoin();
   }
 
@@ -101,7 +114,7 @@ export function SignUpForm({ invite, onJoin, person }: Props) {
     );
   }
   return (
-    <Form id="signup" class="card" label={t('Sign up')} draft={`sign-up ${invite}`} onSubmit={submit}>
+    <Form id="signup" class="card" label={t('Sign up')} draft={person ? false : `sign-up ${invite}`} onSubmit={submit}>
       <h2>{t('Create an account')}</h2>
       <Input
         {...nameField}
@@ -113,35 +126,44 @@ export function SignUpForm({ invite, onJoin, person }: Props) {
         title={t('Letters, numbers and underscores')}
         help={t('Letters, numbers and underscores')}
       />
+      <Input
+        id="display"
+        name="display_name"
+        defaultValue={person?.display_name}
+        label={t('Display name')}
+        autocomplete="name"
+        maxLength={64}
+        help={person?.display_name ? t('From single sign-on. It is public, and you can change or clear it.') : t('Optional')}
+      />
+      <Input
+        name="email"
+        type="email"
+        defaultValue={person?.email}
+        label={t('Email address')}
+        autocomplete="email"
+        maxLength={254}
+        required={settings.require_email}
+        help={
+          person?.email
+            ? t('From single sign-on. It is private. If you change it, you must confirm it.')
+            : community.value.lacks_email
+              ? noEmail()
+              : settings.require_email
+                ? t('Private. You must confirm it before you can log in.')
+                : needsApproval
+                  ? t('Optional and private. You need it to be told of your approval, and to reset your password.')
+                  : t('Optional and private. You need it to reset your password.')
+        }
+      />
       {!person && (
-        <>
-          <Input id="display" name="display_name" label={t('Display name')} autocomplete="name" maxLength={64} help={t('Optional')} />
-          <Input
-            name="email"
-            type="email"
-            label={t('Email address')}
-            autocomplete="email"
-            maxLength={254}
-            required={settings.require_email}
-            help={
-              community.value.lacks_email
-                ? noEmail()
-                : settings.require_email
-                  ? t('Private. You must confirm it before you can log in.')
-                  : needsApproval
-                    ? t('Optional and private. You need it to be told of your approval, and to reset your password.')
-                    : t('Optional and private. You need it to reset your password.')
-            }
-          />
-          <Input
-            {...passwordField}
-            id="signup-word"
-            label={t('Password')}
-            autocomplete="new-password"
-            minLength={8}
-            help={t('At least 8 characters')}
-          />
-        </>
+        <Input
+          {...passwordField}
+          id="signup-word"
+          label={t('Password')}
+          autocomplete="new-password"
+          minLength={8}
+          help={t('At least 8 characters')}
+        />
       )}
       {needsInvite && <Input name="invite" label={t('Invite code')} defaultValue={invite} required />}
       {needsApproval && (

@@ -6,7 +6,6 @@ import type { Schemas } from '../core/types';
 import { community } from '../store/community';
 import { Button } from '../ui/button';
 import { Form, Input, Submit, type Values } from '../ui/form';
-import { askToAppeal } from './appeal';
 import { credentials, nameField, passwordField } from './forms';
 import { ofLogin, reworded, suspensionOf } from './refusals';
 import { ofSignOn, passkeyTicket, signOn, supportsPasskeys } from './tickets';
@@ -23,7 +22,7 @@ interface Props {
 
 const ForSuspended = ({ who }: { who: Credentials }) => (
   <span class="row">
-    <Button onClick={() => askToAppeal(who)}>{t('Appeal this decision')}</Button>
+    <Button onClick={async () => (await import('./suspended')).askToAppealSuspension(who)}>{t('Appeal this decision')}</Button>
     <Button onClick={async () => (await import('./suspended')).askToExport(who)}>{t('Export')}</Button>
     <Button onClick={async () => (await import('./suspended')).askToDelete(who)}>{t('Delete account')}</Button>
   </span>

@@ -12,7 +12,7 @@ import { Button } from '../ui/button';
 import { Icon } from '../ui/icon';
 import { Ago } from '../ui/time';
 import { Announcements } from './announcements';
-import { askToAppeal } from './appeal';
+import { askToAppealAction } from './appeal';
 import { WelcomeOffer } from './offer';
 import './notices.css';
 
@@ -88,7 +88,7 @@ function NoticeCard({ notice, onDismissed }: { notice: Notice; onDismissed: () =
       {notice.ends_at && <p>{t('This ends on {date}.', { date: dateTime(notice.ends_at) })}</p>}
       <div class="row">
         <Button onClick={() => api.delete('/v1/users/{user}/notices/{id}', { user: 'me', id }).then(onDismissed)}>{t('Dismiss')}</Button>
-        {canAppeal && <Button onClick={() => askToAppeal({ action: id })}>{tc('verb', 'Appeal')}</Button>}
+        {canAppeal && <Button onClick={() => askToAppealAction(id)}>{tc('verb', 'Appeal')}</Button>}
       </div>
     </section>
   );

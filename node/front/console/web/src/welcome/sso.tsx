@@ -12,7 +12,7 @@ import type { Schemas } from '../core/types';
 import { Page } from '../ui/page';
 import { say } from '../ui/toast';
 import { Rules } from './community';
-import { SignUpForm } from './forms';
+import { type Person, SignUpForm } from './forms';
 import { LoginForm } from './login-form';
 import { reworded } from './refusals';
 import { anonymous, type Flow, keepProof, ofSignOn } from './tickets';
@@ -27,14 +27,15 @@ async function finish() {
   save(localStorage, 'sso', undefined);
   history.replaceState(history.state, '', location.pathname);
   if (!flow) throw new Problem(400, { detail: t('This login has expired. Start again.') });
-  const {
-    ticket,
-    identity = '',
-    username,
-  } = await api.post('/v1/sso/tickets', { body: { flow: flow.flow, query } }, anonymous).catch(reworded(ofSignOn));
-  if (!ticket) return <Unlinked flow={flow} person={{ identity, username }} />;
+  const { ticket, confirms, ...person } = await api
+    .post('/v1/sso/tickets', { body: { flow: flow.flow, query } }, anonymous)
+    .catch(reworded(ofSignOn));
+  const { username } = person;
+  save(localStorage, 'logged-out', undefined);
+  if (!ticket) return <Unlinked flow={flow} person={{ identity: '', ...person }} />;
   if (flow.purpose === 'login') return <LoginForm ticket={{ ticket, username }} send={(who) => logIn(who).then(() => goOn(flow))} />;
   if (flow.purpose === 'app') save(sessionStorage, 'ticket', JSON.stringify({ ticket, username }));
+  else if (!confirms) say(t('The provider did not ask you to log in again. Log out there, and try again.'));
   else {
     keepProof({ ticket, username });
     say(t('Confirmed. You can make your change now.'));
@@ -43,7 +44,7 @@ async function finish() {
   return undefined;
 }
 
-function Unlinked({ flow, person }: { flow: Flow; person: { identity: string; username: string } }) {
+function Unlinked({ flow, person }: { flow: Flow; person: Person }) {
   const isNew = !viewerID.peek() || flow.purpose === 'app';
   async function link(who: Schemas['Credentials']) {
     const { token, user } = await api.post('/v1/sso/links', { body: { ...who, identity: person.identity } }, anonymous);

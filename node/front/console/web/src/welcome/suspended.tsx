@@ -8,6 +8,7 @@ import type { Schemas } from '../core/types';
 import { ask } from '../ui/dialog';
 import { Input, type Values } from '../ui/form';
 import { say } from '../ui/toast';
+import { askToAppeal } from './appeal';
 import { passkeyTicket } from './tickets';
 
 type Credentials = Schemas['Credentials'];
@@ -22,6 +23,14 @@ const withFactor = <T,>(who: Credentials, code: string | undefined, request: (bo
     if (!(error instanceof Problem && error.detail.includes('passkey'))) throw error;
     return request({ ...who, code: (await passkeyTicket(who)).ticket });
   });
+
+export function askToAppealSuspension(who: Credentials) {
+  askToAppeal(
+    who.username,
+    (text, { code }) => withFactor(who, code, (owner) => api.post('/v1/appeals', { body: { ...owner, text } })),
+    <Code />,
+  );
+}
 
 export function askToExport(who: Credentials) {
   async function run({ code }: Values) {

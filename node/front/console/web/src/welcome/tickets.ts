@@ -5,7 +5,8 @@ import type { PublicKeyCredentialRequestOptionsJSON } from '@simplewebauthn/brow
 import { api } from '../core/api';
 import { Problem } from '../core/http';
 import { t } from '../core/i18n';
-import { save } from '../core/stored';
+import { logins } from '../core/session';
+import { restore, save } from '../core/stored';
 import type { Schemas } from '../core/types';
 import { reworded } from './refusals';
 
@@ -43,7 +44,9 @@ export function ofSignOn({ status, detail: text }: Problem) {
 
 /** Leaves for the provider, and comes back to this view. */
 export async function signOn(purpose: Flow['purpose']) {
-  const { url, flow } = await api.post('/v1/sso/flows', { again: purpose === 'proof' }, anonymous).catch(reworded(ofSignOn));
+  // The provider may still have the session of somebody who has logged out here, or who is adding another account.
+  const again = purpose === 'proof' || Boolean(restore(localStorage, 'logged-out') ?? logins.peek()?.length);
+  const { url, flow } = await api.post('/v1/sso/flows', { again }, anonymous).catch(reworded(ofSignOn));
   save(localStorage, 'sso', JSON.stringify({ flow, purpose, next: location.pathname + location.search + location.hash } satisfies Flow));
   location.assign(url);
 }

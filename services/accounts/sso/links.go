@@ -1,0 +1,138 @@
+package sso
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+// Links lists the accounts that are linked to single sign-on.
+func (s *Service) Links(ctx context.Context, pageReq social.PageRequest) (social.Page[social.IdentityLink], error) {
+	return s.cfg.Users.Links(ctx, pageReq)
+}
+
+// LinkOf returns the link of the account that ref names, or NotFound.
+func (s *Service) LinkOf(ctx context.Context, ref string) (social.IdentityLink, error) {
+	return s.cfg.Users.LinkOf(ctx, ref)
+}
+
+// RemoveLink unlinks the account that ref names, for the operator.
+func (s *Service) RemoveLink(ctx context.Context, ref string) error {
+	l, err := s.LinkOf(ctx, ref)
+	if err == nil {
+		err = s.cfg.Record(ctx, social.User{ID: l.User, Username: l.Username}, "removed it")
+	}
+	if err != nil {
+		return err
+	}
+	return s.cfg.Users.RemoveLinks(ctx, l.User)
+}
+
+// SetLink links the account that ref names to a person at the current provider, for the operator.
+func (s *Service) SetLink(ctx context.Context, ref string, to social.LinkTarget) (none social.IdentityLink, _ error) {
+	if (to.Subject == "") == (to.From == "") {
+		return none, social.InvalidField("subject", "set either this or from")
+	}
+	p, err := s.configured(ctx)
+	if err != nil {
+		return none, err
+	}
+	u, _, err := s.cfg.Users.Inspect(ctx, ref)
+	if err != nil {
+		return none, err
+	}
+	person, from, what := claimed(p, to.Subject), social.User{}, "linked another person"
+	if to.From != "" {
+		if from, person, err = s.personOf(ctx, p, to.From); err != nil {
+			return none, err
+		}
+		what = "moved it from @" + from.Username
+	}
+	if err := s.cfg.Users.Relink(ctx, u.ID, person, from.ID); err != nil {
+		return none, err
+	}
+	if err := s.cfg.Record(ctx, u, what); err != nil {
+		return none, err
+	}
+	return s.LinkOf(ctx, u.ID)
+}
+
+// personOf returns the account that ref names, and whom it is linked to at a provider.
+func (s *Service) personOf(
+	ctx context.Context, p schema.Provider, ref string,
+) (u social.User, none social.ExternalIdentity, err error) {
+	if u, _, err = s.cfg.Users.Inspect(ctx, ref); err != nil {
+		return u, none, err
+	}
+	people, err := s.cfg.Users.Identities(ctx, u.ID)
+	if err != nil {
+		return u, none, err
+	}
+	for _, person := range people {
+		if person.Issuer == p.LinkIssuer() {
+			return u, person, nil
+		}
+	}
+	return u, none, social.InvalidField("from", "must be an account that is linked to %s", p.Name)
+}
+
+// countLinks returns the number of linked accounts by issuer.
+func (s *Service) countLinks(ctx context.Context) (map[string]int, error) {
+	counts, pageReq := map[string]int{}, social.PageRequest{Limit: social.MaxPage}
+	for {
+		page, err := s.Links(ctx, pageReq)
+		for _, l := range page.Items {
+			counts[l.Issuer]++
+		}
+		if pageReq.Cursor = page.Next; err != nil || page.Next == "" {
+			return counts, err
+		}
+	}
+}
+
+// settleLinks decides whether next takes over the links of an earlier issuer. If any would stop working, the operator
+// must say.
+func (s *Service) settleLinks(ctx context.Context, old schema.Provider, next *schema.Provider) error {
+	choice := next.Links
+	if choice == social.DropLinks || choice == "" && old.Issuer == next.Issuer {
+		return nil
+	}
+	counts, err := s.countLinks(ctx)
+	from := old.LinkIssuer()
+	if old.Issuer == "" || old.Issuer == next.Issuer { // after a removal, or to revise a choice
+		from = next.LinkIssuer()
+		for _, issuer := range slices.Sorted(maps.Keys(counts)) {
+			if counts[issuer] > counts[from] {
+				from = issuer
+			}
+		}
+	}
+	switch {
+	case err != nil || from == next.LinkIssuer() || counts[from] == 0:
+		return err
+	case choice == "":
+		return &social.Error{Kind: social.Conflict, Field: "links", Detail: fmt.Sprintf(
+			"is required, because the links of %s to %s would stop working; keep them if the new issuer has the "+
+				"same people under the same subjects, and otherwise drop them", accounts(counts[from]), from)}
+	case !s.cfg.Version.Enables(schema.MovedIssuers):
+		return social.ErrUpgrading
+	}
+	next.Moves = maps.Clone(next.Moves)
+	if next.Moves == nil {
+		next.Moves = map[string]string{}
+	}
+	next.Moves[next.Issuer] = from
+	next.Imported.Claim, next.Imported.TrustsEmail = old.Imported.Claim, old.Imported.TrustsEmail
+	return nil
+}
+
+func accounts(n int) string {
+	if n == 1 {
+		return "1 account"
+	}
+	return fmt.Sprint(n, " accounts")
+}
