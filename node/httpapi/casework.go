@@ -20,11 +20,6 @@ type Casework interface {
 	RemoveNote(ctx context.Context, who social.Identity, ref, id string) error
 }
 
-const (
-	bulkActionsPath = "/v1/moderation/reports/actions"
-	purgePlanPath   = "/v1/moderation/purge-plan"
-)
-
 func (a *api) caseworkRoutes() {
 	bulk := moderationOp("moderate-reports", http.MethodPost, "reports/actions", "Act on up to 100 reports")
 	bulk.DefaultStatus = http.StatusOK

@@ -37,8 +37,6 @@ type DomainInput struct {
 	Domain string `path:"domain" maxLength:"321" doc:"A domain name such as example.org. Its subdomains are included."`
 }
 
-const blocklistPath = "/v1/moderation/blocklist"
-
 func (a *api) domainRuleRoutes() {
 	register(a, accountOrOperator.scoped("admin:read"), moderationOp("list-servers", http.MethodGet, "servers",
 		"List the other servers that the community knows, with the state of deliveries to them"),

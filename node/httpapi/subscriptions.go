@@ -26,11 +26,6 @@ type BlocklistSubscriptions interface {
 	UnsubscribeFromBlocklist(ctx context.Context, who social.Identity, id string, lift bool) error
 }
 
-const (
-	relaysPath        = "/v1/moderation/relays"
-	subscriptionsPath = "/v1/moderation/blocklist-subscriptions"
-)
-
 // SubscriptionInput is the path parameter of a subscription to a relay or a block list.
 type SubscriptionInput struct {
 	ID string `path:"id" maxLength:"26" doc:"From the listing."`
