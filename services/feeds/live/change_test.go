@@ -109,7 +109,8 @@ func TestADeletionThatAnUnnoticedOutageHasDelayedIsSent(t *testing.T) {
 		wantPost(t, s, post)
 		time.Sleep(time.Minute)
 		w.early, w.arrival = post, time.Now().Add(time.Hour) // no owner has it
-		w.write(                                             // as it looks once the removal of its tombstone has arrived too
+		// This is how it looks once the removal of its tombstone has arrived too.
+		w.write(
 			store.Mutation{Key: schema.Post(post), Op: store.Remove},
 			store.Mutation{Key: schema.AuthorPost(ann, post), Op: store.Remove})
 		if got := next(t, s); got[0].Kind != live.KindDeleted {
