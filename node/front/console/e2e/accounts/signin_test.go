@@ -120,13 +120,15 @@ func TestSingleSignOnInTheWebAppAndForApps(t *testing.T) {
 	app.Click("#sso")
 	app.Send("#provider", "login", "lovelace")
 	app.Send("#login", "username", "ada", "password", "a long password")
-	app.Click("#sso")
 	app.Shows("#handle", "@ada")
 	app.Click("#authorize")
 	app.Visible("#authorization-code")
-	visit(app, site, consentPage(ada)+"&force_login=true")
+	visit(app, site, consentPage(ada))
 	app.Click("#sso")
-	app.Visible("#provider")
+	app.Send("#provider", "login", "lovelace") // which asks again, for force_login
+	app.Shows("#handle", "@ada")
+	app.Click("#authorize")
+	app.Visible("#authorization-code")
 
 	provider.Stop()
 	for _, path := range []string{consentPage(ada), "/login"} {
@@ -147,10 +149,12 @@ func TestLoggingOutMakesTheProviderAskAgain(t *testing.T) {
 	p := browsertest.Open(s.Browser, t, site+"/login")
 	p.Click("#sso")
 	p.Send("#provider", "login", "grace")
+	p.Has("#signup-name", "grace")
 	p.Send("#signup")
+	p.Until(`location.pathname === '/welcome' && !document.querySelector('main .loading, #signup')`) // closes menus
 	p.Shows("#account", "@grace")
 	p.LogOut()
-	visit(p, site, "/login")
+	p.Do(chromedp.Navigate(site + "/login"))
 	p.Click("#sso")
 	p.Visible("#provider")
 }
