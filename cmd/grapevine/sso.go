@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 
@@ -87,6 +88,9 @@ func (v *setSSOVerb) Run(c *console) error {
 	p, err := node.Provider(c.ctx)
 	if err != nil && client.StatusOf(err) != http.StatusNotFound {
 		return c.withAdvice(err)
+	}
+	if p.ClientID != "" && v.ClientID != "" && v.ClientID != p.ClientID && v.ClientSecretFile == "" {
+		fmt.Fprintln(c.err, "the former client's secret is not kept; if the new one has any, add --client-secret-file")
 	}
 	p.Issuer, p.ClientID, p.Name, p.Scope = cmp.Or(v.Issuer, p.Issuer), cmp.Or(v.ClientID, p.ClientID), cmp.Or(v.Name, p.Name), cmp.Or(v.Scope, p.Scope)
 	p.Only, p.AdmitsAll = *cmp.Or(v.Only, &p.Only), *cmp.Or(v.AdmitAll, &p.AdmitsAll)

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 
 	"grapevine/node/client"
@@ -35,7 +36,11 @@ func (v *linksSSOVerb) Run(c *console) error {
 	list := func(ctx context.Context, page social.PageRequest) (client.Gathered[client.IdentityLink], error) {
 		return ungathered(node.IdentityLinks(ctx, page))
 	}
-	return c.showLinks(newest(c, v.Limit, list))
+	links, err := newest(c, v.Limit, list)
+	if len(links) == v.Limit {
+		fmt.Fprintln(c.err, "there may be more; raise --limit to see them")
+	}
+	return c.showLinks(links, err)
 }
 
 func (c *console) showLinks(links []client.IdentityLink, err error) error {
@@ -44,7 +49,7 @@ func (c *console) showLinks(links []client.IdentityLink, err error) error {
 	}
 	t := head("account", "issuer", "linked", "works")
 	for _, l := range links {
-		t.add("@"+l.Username, l.Issuer, l.LinkedAt, l.Works)
+		t.add("@"+l.Username, l.Issuer, minute(l.LinkedAt), l.Works)
 	}
 	return c.show(links, t)
 }
@@ -53,8 +58,12 @@ func (c *console) withLinkAdvice(err error) error {
 	switch client.StatusOf(err) {
 	case http.StatusConflict:
 		return &hinted{err, "use --from in place of --subject"}
-	case http.StatusNotFound, http.StatusUnprocessableEntity:
-		return &hinted{err, "`grapevine community sso links --secret-file FILE` lists the linked accounts"}
+	case http.StatusNotFound:
+		return &hinted{err, "check the account's name; " +
+			"`grapevine community sso --secret-file FILE` shows the provider, " +
+			"and `grapevine community sso links --secret-file FILE` the linked accounts"}
+	case http.StatusUnprocessableEntity:
+		return &hinted{err, "see `grapevine community sso link --help`"}
 	}
 	return c.withAdvice(err)
 }
@@ -84,7 +93,7 @@ func (v *linkSSOVerb) Run(c *console) error {
 	}
 	node, err := v.client(c)
 	if err == nil {
-		err = v.confirm(c, "let that person log in as %s", accountRef(v.User))
+		err = v.confirm(c, "let that person log in as %s, in place of anybody who is linked to it", accountRef(v.User))
 	}
 	if err != nil {
 		return err

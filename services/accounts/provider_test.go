@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -151,10 +153,44 @@ func TestASuspensionBlocksThePersonBehindTheAccount(t *testing.T) {
 		w.Succeeds(w.visitor.DeleteSuspended(w.T.Context(),
 			social.Credentials{Username: "ada", Password: w.signOn("1").Ticket}))
 		w.Settle()
-		w.Refused(403, "no sign-up from you")(w.signUp(w.signOn("1"), client.ExternalSignUp{Username: "again"}))
+		w.Refused(403, "no sign-up or link")(w.signUp(w.signOn("1"), client.ExternalSignUp{Username: "again"}))
+		w.Join("bob")
+		w.Refused(403, "no sign-up or link")(w.link("1", "bob", simcluster.Password))
 		byAddress := testenv.Must(w.finish(false, claims{"sub": "2", "email": "ada@example.org"}, nil))
 		w.Refused(403, "")(w.signUp(byAddress, client.ExternalSignUp{Username: "again", Email: new("other@example.org")}))
 		w.Succeeds(w.signUp(w.signOn("3"), client.ExternalSignUp{Username: "again"}))
+	})
+}
+
+func TestDeletingASuspendedAccountBlocksAPersonWhomTheSuspensionHasNot(t *testing.T) {
+	withClub(t, func(w club) {
+		ctx := w.T.Context()
+		w.suspend("@ada")
+		w.Succeeds(w.Operator().SetIdentityLink(ctx, "@ada", client.LinkTarget{Subject: "2"}))
+		w.Succeeds(w.visitor.DeleteSuspended(ctx, social.Credentials{Username: "ada", Password: w.signOn("2").Ticket}))
+		w.Settle()
+		w.Refused(403, "no sign-up or link")(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "again"}))
+	})
+}
+
+func TestRequestsAtOnceLinkAPersonToOneAccountAtMost(t *testing.T) {
+	withClub(t, func(w club) {
+		w.Join("bob")
+		var requests sync.WaitGroup
+		var linked atomic.Int32
+		for node, ref := range []string{"@ada", "@bob"} {
+			operator := w.As(simcluster.Operator, node)
+			requests.Go(func() {
+				if _, err := operator.SetIdentityLink(w.T.Context(), ref, client.LinkTarget{Subject: "2"}); err == nil {
+					linked.Add(1)
+				}
+			})
+		}
+		requests.Wait()
+		w.Settle()
+		holder := w.signOn("2")
+		w.Equal(fmt.Sprint(holder.Ticket != "", " false"), linked.Load() == 1, linked.Load() == 2)
+		w.Equal(fmt.Sprint(holder.Username != "ada"), w.signOn("1").Ticket != "") // a refusal has cost no link
 	})
 }
 
@@ -163,6 +199,7 @@ func TestLinksFollowAProviderThatMoves(t *testing.T) {
 		ctx := w.T.Context()
 		w.mock.Issuer = w.mock.Realm("moved")
 		w.Refused(409, "links of 1 account")(w.Operator().SetProvider(ctx, w.mock.Provider))
+		w.set(func(p *social.Provider) { p.Links = social.KeepLinks })
 		w.set(func(p *social.Provider) { p.Links = social.DropLinks })
 		w.Equal("", w.signOn("1").Ticket) // but the secret is kept
 		w.set(func(p *social.Provider) { p.Links = social.KeepLinks })

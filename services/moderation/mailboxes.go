@@ -46,10 +46,7 @@ func (s *Service) updateMailboxes(ctx context.Context, a social.Action) (changed
 	var ms []store.Mutation
 	for _, e := range history {
 		for _, hash := range e.Mailboxes {
-			r := social.SignUpRule{
-				ID: social.DerivedID(0, e.CreatedAt, e.ID, hash), List: social.BlockedMailboxes, CreatedAt: e.CreatedAt, User: e.User, Username: e.Username,
-				NewSignUpRule: social.NewSignUpRule{Value: hash, Effect: social.EffectBlock, ExpiresAt: e.EndsAt},
-			}
+			r := policy.SuspensionRule(e.Action, hash)
 			if history.IsUndone(e.ID) {
 				ms = append(ms, schema.RemoveSignUpRule(r)...)
 			} else if e.ID == a.ID {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -34,7 +35,7 @@ func (s *Service) RemoveLink(ctx context.Context, ref string) error {
 
 // SetLink links the account that ref names to a person at the current provider, for the operator.
 func (s *Service) SetLink(ctx context.Context, ref string, to social.LinkTarget) (none social.IdentityLink, _ error) {
-	if (to.Subject == "") == (to.From == "") {
+	if (strings.TrimSpace(to.Subject) == "") == (to.From == "") {
 		return none, social.InvalidField("subject", "set either this or from")
 	}
 	p, err := s.configured(ctx)
@@ -49,6 +50,9 @@ func (s *Service) SetLink(ctx context.Context, ref string, to social.LinkTarget)
 	if to.From != "" {
 		if from, person, err = s.personOf(ctx, p, to.From); err != nil {
 			return none, err
+		}
+		if from.ID == u.ID {
+			return none, social.InvalidField("from", "must be another account")
 		}
 		what = "moved it from @" + from.Username
 	}
@@ -98,7 +102,12 @@ func (s *Service) countLinks(ctx context.Context) (map[string]int, error) {
 // must say.
 func (s *Service) settleLinks(ctx context.Context, old schema.Provider, next *schema.Provider) error {
 	choice := next.Links
-	if choice == social.DropLinks || choice == "" && old.Issuer == next.Issuer {
+	next.Moves = map[string]string{}
+	maps.Copy(next.Moves, old.Moves)
+	if choice == social.DropLinks {
+		delete(next.Moves, next.Issuer) // if they were kept by mistake
+		return nil
+	} else if choice == "" && old.Issuer == next.Issuer {
 		return nil
 	}
 	counts, err := s.countLinks(ctx)
@@ -120,10 +129,6 @@ func (s *Service) settleLinks(ctx context.Context, old schema.Provider, next *sc
 				"same people under the same subjects, and otherwise drop them", accounts(counts[from]), from)}
 	case !s.cfg.Version.Enables(schema.MovedIssuers):
 		return social.ErrUpgrading
-	}
-	next.Moves = maps.Clone(next.Moves)
-	if next.Moves == nil {
-		next.Moves = map[string]string{}
 	}
 	next.Moves[next.Issuer] = from
 	next.Imported.Claim, next.Imported.TrustsEmail = old.Imported.Claim, old.Imported.TrustsEmail

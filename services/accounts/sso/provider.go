@@ -52,7 +52,7 @@ func (s *Service) SetProvider(ctx context.Context, wanted social.Provider) (none
 	if err != nil {
 		return none, err
 	}
-	p := schema.Provider{Provider: wanted, Moves: old.Moves}
+	p := schema.Provider{Provider: wanted}
 	if p.ClientSecret == "" && old.ClientID == p.ClientID && old.SealedSecret != nil {
 		secret, err := s.secret.Open(old.SealedSecret, old.Issuer)
 		if err != nil {

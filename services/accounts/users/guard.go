@@ -117,12 +117,18 @@ func (s *Service) checkMethod(ctx context.Context, a account, try attempt) error
 		"single sign-on is the only way to log in here; log in with %s in a browser", p.Name)
 }
 
-// checkLink refuses to link a person who has another account, or to replace another person's link. One that a reset has
-// disabled may be an intruder's. So whoever can log in may replace it, but only where a password logs in.
+// checkLink refuses to link a person who has another account or is blocked, or to replace another person's link. One
+// that a reset has disabled may be an intruder's. So whoever can log in may replace it, but only where a password logs
+// in.
 func (s *Service) checkLink(ctx context.Context, a account, person social.ExternalIdentity) error {
 	holder, _, err := s.linkedTo(ctx, person.ID)
 	if err != nil || holder.user.ID != "" && holder.user.ID != a.user.ID {
 		return cmp.Or(err, error(errLinked))
+	}
+	if holder.user.ID == "" && s.policy != nil {
+		if err := s.policy.CheckIdentity(ctx, person); err != nil {
+			return err
+		}
 	}
 	p, unknown := s.provider(ctx)
 	all, err := s.links(ctx, a)

@@ -46,7 +46,10 @@ func linksIn(entries []store.Entry, of account) (all []link) {
 }
 
 // linkedTo returns the oldest account of an identity, or the zero account, and whether its link has outlasted the resets of its password.
-func (s *Service) linkedTo(ctx context.Context, identity string) (none account, isEnabled bool, _ error) {
+// It ignores the accounts in except.
+func (s *Service) linkedTo(
+	ctx context.Context, identity string, except ...string,
+) (none account, isEnabled bool, _ error) {
 	if identity == "" {
 		return none, false, nil
 	}
@@ -55,6 +58,9 @@ func (s *Service) linkedTo(ctx context.Context, identity string) (none account, 
 		return none, false, fmt.Errorf("find the account of an identity: %w", err)
 	}
 	for _, user := range schema.Others(entries) {
+		if slices.Contains(except, user) {
+			continue
+		}
 		rows, err := consistency.GetConfirmed(ctx, s.rows, schema.User(user), schema.Credential(user), schema.Identity(user, identity))
 		if err != nil {
 			return none, false, fmt.Errorf("read account %s: %w", user, err)
@@ -125,17 +131,39 @@ func (s *Service) isLinked(ctx context.Context, a account) (bool, error) {
 	return slices.ContainsFunc(all, func(l link) bool { return l.works(p) }), err
 }
 
-// replaceLinks makes a person's link the only one of an account.
-func (s *Service) replaceLinks(ctx context.Context, a account, person social.ExternalIdentity) error {
+// replaceLinks makes a person's link the only one of an account. No account but from may have it too.
+//
+// Two accounts share no transaction. So it writes the link before it looks for another: of two requests at once, at
+// least one sees the other, and takes its link back.
+func (s *Service) replaceLinks(ctx context.Context, a account, person social.ExternalIdentity, from string) error {
 	all, err := s.links(ctx, a)
+	if err == nil {
+		err = s.link(ctx, a, person)
+	}
 	if err != nil {
 		return err
 	}
-	var replaced []store.Key
-	for _, l := range all {
-		replaced = append(replaced, l.key)
+	others := slices.DeleteFunc(slices.Clone(all), func(l link) bool { return l.identity() == person.ID })
+	if isNew := len(others) == len(all); isNew {
+		if rival, _, err := s.linkedTo(ctx, person.ID, a.user.ID, from); err != nil || rival.user.ID != "" {
+			return cmp.Or(s.removeLinks(ctx, link{key: schema.Identity(a.user.ID, person.ID)}), err, error(errLinked))
+		}
 	}
-	return s.link(ctx, a, person, replaced...)
+	return s.removeLinks(ctx, others...)
+}
+
+func (s *Service) removeLinks(ctx context.Context, all ...link) error {
+	if len(all) == 0 {
+		return nil
+	}
+	w := store.Write{Serial: true}
+	for _, l := range all {
+		w.Mutations = append(w.Mutations, store.Mutation{Key: l.key, Op: store.Remove})
+	}
+	if _, err := s.rows.Write(ctx, w); err != nil {
+		return fmt.Errorf("remove links to single sign-on: %w", err)
+	}
+	return nil
 }
 
 // unlink removes an account's links, and tells its owner.
@@ -144,11 +172,7 @@ func (s *Service) unlink(ctx context.Context, a account) error {
 	if len(all) == 0 {
 		return err
 	}
-	var ms []store.Mutation
-	for _, l := range all {
-		ms = append(ms, store.Mutation{Key: l.key, Op: store.Remove})
-	}
-	return s.alert(ctx, a, alertUnlinked, s.updateCredential(ctx, a.user.ID, ms))
+	return s.alert(ctx, a, alertUnlinked, s.removeLinks(ctx, all...))
 }
 
 // LinkAndLogIn is LogIn, and links the account to a person. It takes a password even if single sign-on is the only
@@ -160,7 +184,7 @@ func (s *Service) LinkAndLogIn(ctx context.Context, person social.ExternalIdenti
 		err = s.finishLogin(ctx, a, c.Password, c.Code)
 	}
 	if err == nil {
-		err = s.alert(ctx, a, alertLinked, s.replaceLinks(ctx, a, person))
+		err = s.alert(ctx, a, alertLinked, s.replaceLinks(ctx, a, person, ""))
 	}
 	if err != nil {
 		return none, err

@@ -88,3 +88,13 @@ type ownerKey struct{}
 func WithOwner(ctx context.Context, user string) context.Context {
 	return context.WithValue(ctx, ownerKey{}, user)
 }
+
+// blockPeople is called before a suspended account is deleted with its links. An earlier release may have suspended it,
+// or the operator may have linked it since.
+func (s *Service) blockPeople(ctx context.Context, user string) error {
+	people, err := s.Identities(ctx, user)
+	if len(people) == 0 || s.policy == nil {
+		return err
+	}
+	return s.policy.BlockPeople(ctx, user, people)
+}

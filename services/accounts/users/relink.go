@@ -104,7 +104,7 @@ func (s *Service) Relink(ctx context.Context, user string, person social.Externa
 	} else if isTaken && holder.user.ID != from {
 		return social.Errorf(social.Conflict, "@%s has this link; name that account to move it", holder.user.Username)
 	}
-	if err := s.alert(ctx, a, alertLinked, s.replaceLinks(ctx, a, person)); err != nil || !isTaken {
+	if err := s.alert(ctx, a, alertLinked, s.replaceLinks(ctx, a, person, from)); err != nil || !isTaken {
 		return err
 	}
 	return s.unlink(ctx, holder) // last, so that a repeat still finds the link there

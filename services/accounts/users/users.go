@@ -47,6 +47,10 @@ type Policy interface {
 	Admit(ctx context.Context, n social.NewUser) (social.Admission, error)
 	// CheckAddress refuses an email address, or "" for none, that is not allowed.
 	CheckAddress(ctx context.Context, address string) (social.Admission, error)
+	// CheckIdentity refuses a person whom a suspension blocks.
+	CheckIdentity(ctx context.Context, person social.ExternalIdentity) error
+	// BlockPeople adds the people to whom an account is linked to what its suspension blocks.
+	BlockPeople(ctx context.Context, user string, people []social.ExternalIdentity) error
 	// IPDays returns for how many days the addresses of sign-ups and logins are kept.
 	IPDays(ctx context.Context) (int, error)
 	// Provider returns the community's provider of single sign-on.
@@ -327,6 +331,9 @@ func (s *Service) List(ctx context.Context, pageReq social.PageRequest) (social.
 // tokens stop working immediately; its posts and follows are removed soon after.
 func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) error {
 	u, err := s.Own(ctx, who, ref)
+	if err == nil && u.Standing == social.Suspended {
+		err = s.blockPeople(ctx, u.ID)
+	}
 	if err != nil {
 		return err
 	}

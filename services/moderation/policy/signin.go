@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -76,7 +77,47 @@ func (s *Service) checkPerson(ctx context.Context, inUse []social.SignUpList, pe
 	rules, err := s.ReadRules(ctx, ranges...)
 	blocks := func(r social.SignUpRule) bool { return r.InForce(s.Now()) && r.Effect != social.EffectApproval }
 	if slices.ContainsFunc(rules, blocks) {
-		return social.Errorf(social.Forbidden, "this community accepts no sign-up from you; contact the moderators")
+		return social.Errorf(social.Forbidden,
+			"this community accepts no sign-up or link from you; contact the moderators")
 	}
 	return err
+}
+
+// CheckIdentity refuses a person whose identity is blocked.
+func (s *Service) CheckIdentity(ctx context.Context, person social.ExternalIdentity) error {
+	person.Email = "" // rules on addresses do not apply to members
+	return s.checkPerson(ctx, []social.SignUpList{social.BlockedMailboxes}, person)
+}
+
+// SuspensionRule returns the rule by which a suspension blocks the hash of a mailbox or an identity.
+func SuspensionRule(a social.Action, hash string) social.SignUpRule {
+	return social.SignUpRule{
+		ID: social.DerivedID(0, a.CreatedAt, a.ID, hash), List: social.BlockedMailboxes, CreatedAt: a.CreatedAt,
+		User: a.User, Username: a.Username,
+		NewSignUpRule: social.NewSignUpRule{Value: hash, Effect: social.EffectBlock, ExpiresAt: a.EndsAt},
+	}
+}
+
+// BlockPeople adds a rule for each person whom the suspensions of an account have not blocked.
+func (s *Service) BlockPeople(ctx context.Context, user string, people []social.ExternalIdentity) error {
+	history, err := lookup.History(ctx, s.Rows, user)
+	var ms []store.Mutation
+	for _, e := range history {
+		if e.Action.Action != social.ActSuspend || history.IsUndone(e.ID) {
+			continue
+		}
+		for _, person := range people {
+			if hash := IdentityHash(person.ID); !slices.Contains(e.Mailboxes, hash) {
+				ms = append(ms, schema.PutSignUpRule(SuspensionRule(e.Action, hash))...)
+			}
+		}
+	}
+	if len(ms) == 0 {
+		return err
+	}
+	ms = append(ms, ListChanged(social.SignUpRule{List: social.BlockedMailboxes})...)
+	if _, err := s.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
+		return fmt.Errorf("block the single sign-on of %s: %w", user, err)
+	}
+	return nil
 }
