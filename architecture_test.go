@@ -31,7 +31,11 @@ var layers = [][]string{
 		"node/routing", "node/front/console", "node/ops/history", "node/ops/roster", "node/ops/loadgen",
 		"node/ops/health", "node/transfer/sqlreplica", "node/transfer/dump",
 	},
-	6: {"services/content/publishing", "node/join", "node/settings", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "services/transfer/restore", "services/transfer/takeover"},
+	6: {
+		"services/content/publishing", "node/join", "node/settings", "node/outbound", "node/httpapi",
+		"node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub",
+		"services/transfer/restore", "services/transfer/takeover", "testnet/routetable",
+	},
 	7: {"node", "node/transfer/frommastodon"},
 	8: {"testnet/...", "testnet/simcluster", "testnet/realnode", "testnet/browsertest"},
 	9: {"cmd/grapevine"},
@@ -53,7 +57,11 @@ var families = [][]string{
 }
 
 // helpers are packages for tests. Only tests and other helpers may import them.
-var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest", "testnet/signintest", "testnet/pgtest", "testnet/simcluster", "testnet/realnode", "testnet/browsertest"}
+var helpers = []string{
+	"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest",
+	"testnet/signintest", "testnet/pgtest", "testnet/simcluster", "testnet/realnode", "testnet/browsertest",
+	"testnet/routetable",
+}
 
 // boundary restricts an import to a few packages.
 type boundary struct {
