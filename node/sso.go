@@ -2,6 +2,10 @@ package node
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 
@@ -16,5 +20,26 @@ func (n *Node) makeSignOn(moderators *moderation.Service) *sso.Service {
 		Users: moderators.Users, Secrets: n.secrets, PublicURL: n.cfg.PublicURL, Now: n.deps.Now, Load: n.policy.Provider, Store: moderators.SetProvider, Log: n.log,
 		Record: moderators.RecordLinkChange, Version: n.version,
 		WithClient: func(ctx context.Context) context.Context { return oidc.ClientContext(ctx, web) },
+		GetJSON: func(ctx context.Context, url, token string, into any) error {
+			request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+			if err != nil {
+				return err
+			}
+			request.Header.Set("Authorization", "Bearer "+token)
+			return readJSON(web, request, into)
+		},
 	})
+}
+
+func readJSON(web *http.Client, request *http.Request, into any) error {
+	response, err := web.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return errors.New(response.Status)
+	}
+	const maxBytes = 1 << 20
+	return json.NewDecoder(io.LimitReader(response.Body, maxBytes)).Decode(into)
 }

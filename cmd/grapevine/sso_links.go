@@ -57,7 +57,7 @@ func (c *console) showLinks(links []client.IdentityLink, err error) error {
 func (c *console) withLinkAdvice(err error) error {
 	switch client.StatusOf(err) {
 	case http.StatusConflict:
-		return &hinted{err, "use --from in place of --subject"}
+		return &hinted{err, "run it again, with --from in place of --subject if another account has the link"}
 	case http.StatusNotFound:
 		return &hinted{err, "check the account's name; " +
 			"`grapevine community sso --secret-file FILE` shows the provider, " +

@@ -6,9 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"net/http"
 	"net/mail"
 	"regexp"
 	"strconv"
@@ -81,22 +79,22 @@ func (c claims) authenticated(p schema.Provider, f flow, now time.Time) (none ti
 	return at
 }
 
-var errOtherSubject = errors.New("the user info is about another subject")
-
-// complete adds the claims of the UserInfo endpoint, since many providers put only the subject in the ID token.
-func (c claims) complete(ctx context.Context, provider *oidc.Provider, token *oauth2.Token) error {
-	var more claims
+// userInfo returns the claims of the UserInfo endpoint. The library checks an answer that is signed, but refuses one
+// with an unusual type or spelling of a claim.
+func (s *Service) userInfo(ctx context.Context, provider *oidc.Provider, token *oauth2.Token) (said claims, _ error) {
 	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
 	if err == nil {
-		err = info.Claims(&more)
-	} else if more, _ = plainUserInfo(ctx, provider.UserInfoEndpoint(), token); more != nil {
+		err = info.Claims(&said)
+	} else if s.cfg.GetJSON(ctx, provider.UserInfoEndpoint(), token.AccessToken, &said) == nil {
 		err = nil
 	}
-	if err != nil {
-		return err
-	}
+	return said, err
+}
+
+// complete adds the claims of the UserInfo endpoint, since many providers put only the subject in the ID token.
+func (c claims) complete(more claims) error {
 	if more.text(schema.SubjectClaim) != c.text(schema.SubjectClaim) {
-		return errOtherSubject
+		return errors.New("the user info is about another subject")
 	}
 	maps.DeleteFunc(more, func(name string, _ json.RawMessage) bool { return more.text(name) == "" })
 	if address := more.text("email"); address != "" && address != c.text("email") {
@@ -104,25 +102,6 @@ func (c claims) complete(ctx context.Context, provider *oidc.Provider, token *oa
 	}
 	maps.Copy(c, more)
 	return nil
-}
-
-// plainUserInfo reads the answers that the library refuses for the type or the spelling of a claim.
-func plainUserInfo(ctx context.Context, endpoint string, token *oauth2.Token) (said claims, _ error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint, nil)
-	if err != nil {
-		return nil, err
-	}
-	response, err := oauth2.NewClient(ctx, oauth2.StaticTokenSource(token)).Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return nil, errors.New(response.Status)
-	}
-	const maxBytes = 1 << 20
-	err = json.NewDecoder(io.LimitReader(response.Body, maxBytes)).Decode(&said)
-	return said, err
 }
 
 // claimed returns the person with a subject.

@@ -39,7 +39,9 @@ type Config struct {
 	Version schema.ClusterVersion
 	// WithClient adds the HTTP client that reaches the provider, as oauth2.HTTPClient.
 	WithClient func(context.Context) context.Context
-	Log        *slog.Logger
+	// GetJSON reads a resource of the provider with a bearer token.
+	GetJSON func(ctx context.Context, url, token string, into any) error
+	Log     *slog.Logger
 }
 
 // Service is safe for concurrent use.
@@ -159,9 +161,9 @@ func (s *Service) addUserInfo(ctx context.Context, c connection, token *oauth2.T
 	}
 	patience, cancel := context.WithTimeout(ctx, timeout/2)
 	defer cancel()
-	err := said.complete(patience, c.provider, token)
-	if err == nil || errors.Is(err, errOtherSubject) {
-		return err
+	more, err := s.userInfo(patience, c.provider, token)
+	if err == nil {
+		return said.complete(more)
 	}
 	if person := said.person(c.Provider); c.Imported.Claim != "" && person.FormerID == "" {
 		if u, unread := s.cfg.Users.LinkedAccount(ctx, person.ID); u.ID == "" {

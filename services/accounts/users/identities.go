@@ -146,7 +146,8 @@ func (s *Service) replaceLinks(ctx context.Context, a account, person social.Ext
 	others := slices.DeleteFunc(slices.Clone(all), func(l link) bool { return l.identity() == person.ID })
 	if isNew := len(others) == len(all); isNew {
 		if rival, _, err := s.linkedTo(ctx, person.ID, a.user.ID, from); err != nil || rival.user.ID != "" {
-			return cmp.Or(s.removeLinks(ctx, link{key: schema.Identity(a.user.ID, person.ID)}), err, error(errLinked))
+			conflict := social.Errorf(social.Conflict, "another request was linking the same person; try again")
+			return cmp.Or(s.removeLinks(ctx, link{key: schema.Identity(a.user.ID, person.ID)}), err, error(conflict))
 		}
 	}
 	return s.removeLinks(ctx, others...)
