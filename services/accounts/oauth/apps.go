@@ -159,16 +159,14 @@ func (s *Service) noteUse(ctx context.Context, app App) {
 }
 
 // keep makes an app permanent. It writes a different row from the one that sweep removes, so the
-// two cannot conflict.
+// two cannot conflict. It leaves that one to sweep: an owner that is catching up could get its removal first, and find
+// neither.
 func (s *Service) keep(ctx context.Context, app App) error {
 	if app.inUse {
 		return nil
 	}
-	_, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{
-		{Key: schema.App(app.ID), Op: store.Put, Value: schema.Document(app)},
-		{Key: schema.NewApp(app.ID), Op: store.Remove},
-	}})
-	if err != nil {
+	used := store.Mutation{Key: schema.App(app.ID), Op: store.Put, Value: schema.Document(app)}
+	if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{used}}); err != nil {
 		return fmt.Errorf("keep app %s: %w", app.ID, err)
 	}
 	return nil

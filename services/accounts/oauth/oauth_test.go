@@ -168,6 +168,15 @@ func TestOnlyAppsThatAreNotInUseExpire(t *testing.T) {
 	}
 }
 
+func TestAnOwnerThatLacksTheRowOfAnAppsFirstUseStillFindsIt(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.token()
+	lacking := store.Mutation{Key: schema.App(w.app.ID), Op: store.Remove}
+	must(w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{lacking}}))
+	must(w.Client(t.Context(), w.app.ID, w.secret))
+}
+
 func TestARequestForACodeMustMatchTheRegistration(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
