@@ -395,7 +395,7 @@ func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
 		"add-passkey": {"credential"}, "get-passkey-ticket": {"credential"}, "ask-for-reset": {"username"},
 		"revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"},
 		"restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason", "post"},
-		"moderate-reports": {"reason"}, "plan-purge": {"user", "post"},
+		"moderate-reports": {"reason"}, "plan-purge": {"user", "post"}, "set-sso-link": {"subject"},
 	}
 	if slices.Contains(inexpressible[a.op.ID], field) {
 		return false

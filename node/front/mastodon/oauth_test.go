@@ -266,7 +266,7 @@ func TestOnlyALoginTokenReplacesThePasswordOnTheConsentPage(t *testing.T) {
 	ada, c := signUp(t, "ada"), registerClient(t)
 	login := ada.try("POST", "/v1/sessions", object{"username": ada.name, "password": password}).at("token")
 	page := c.consentPage(callback).is(200)
-	readsLogin := func(r reply) bool { return strings.Contains(string(r.body), "localStorage.getItem") }
+	readsLogin := func(r reply) bool { return strings.Contains(string(r.body), "getItem('token')") }
 	if !readsLogin(page) {
 		t.Errorf("the page does not read the login: %s", page.body)
 	}
