@@ -56,8 +56,7 @@ func (w *inboundWorld) aSuspensionCutsWhatItsPreviewSaysAndCanBeLifted() {
 	w.Crash(2)
 	w.Settle()
 	w.rule(bad.Host, social.DomainSuspend)
-	w.Start(2)
-	w.Settle()
+	w.restart(2)
 	w.Refused(404, "")(w.ada.GetPost(w.ctx, p.ID))
 	w.Refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
 	w.Equal("[public] [] {0 0 0 0}", textsOn(w.ada.Home(w.ctx, firstPage)), textsOn(w.ada.UserPosts(w.ctx, idOf(other), firstPage)), *w.view(id).Counts)
@@ -72,6 +71,15 @@ func (w *inboundWorld) aSuspensionCutsWhatItsPreviewSaysAndCanBeLifted() {
 	w.Settle()
 	w.Equal("false false", w.relation(bad).Following, w.relation(fan).FollowedBy)
 	w.Equal(fmt.Sprint([]any{note["id"]}), w.search(note["id"]))
+}
+
+// restart starts a node that has crashed, and has it write. Its first write changes its entry in the ring, and nothing
+// expires just after that, so that must not happen within a sweep.
+func (w *inboundWorld) restart(node int) {
+	w.Start(node)
+	w.Settle()
+	w.Post(node, w.SignUpOwnedBy(node, "writer"), "a first write")
+	w.Settle()
 }
 
 func (w *inboundWorld) aSuspensionThatIsLiftedInTimeLosesNothing() {
