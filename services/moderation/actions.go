@@ -81,6 +81,8 @@ func (s *Service) act(ctx context.Context, o order) (social.Action, error) {
 	m, err := check(ctx) // finds the account, whose slot has the post and the report too
 	if err == nil && n.Action == social.ActPurge {
 		o.purged, err = s.purge(ctx, o, m)
+	} else if err == nil && n.Action == social.ActDelete {
+		err = s.Users.BlockIfSuspended(ctx, m.user)
 	} else if err == nil && m.appealed.Action == social.ActRemove {
 		err = s.awaitRemoval(ctx, m.appealed)
 	}

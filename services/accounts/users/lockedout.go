@@ -89,12 +89,15 @@ func WithOwner(ctx context.Context, user string) context.Context {
 	return context.WithValue(ctx, ownerKey{}, user)
 }
 
-// blockPeople is called before a suspended account is deleted with its links. An earlier release may have suspended it,
-// or the operator may have linked it since.
-func (s *Service) blockPeople(ctx context.Context, user string) error {
-	people, err := s.Identities(ctx, user)
+// BlockIfSuspended blocks the people behind a suspended account, before it is deleted with its links. An earlier
+// release may have suspended it, or the operator may have linked it since.
+func (s *Service) BlockIfSuspended(ctx context.Context, u social.User) error {
+	if u.Standing != social.Suspended {
+		return nil
+	}
+	people, err := s.Identities(ctx, u.ID)
 	if len(people) == 0 || s.policy == nil {
 		return err
 	}
-	return s.policy.BlockPeople(ctx, user, people)
+	return s.policy.BlockPeople(ctx, u.ID, people)
 }

@@ -331,8 +331,8 @@ func (s *Service) List(ctx context.Context, pageReq social.PageRequest) (social.
 // tokens stop working immediately; its posts and follows are removed soon after.
 func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) error {
 	u, err := s.Own(ctx, who, ref)
-	if err == nil && u.Standing == social.Suspended {
-		err = s.blockPeople(ctx, u.ID)
+	if err == nil {
+		err = s.BlockIfSuspended(ctx, u)
 	}
 	if err != nil {
 		return err
