@@ -101,8 +101,10 @@ func (a account) decide(ctx context.Context, row plan.Row) (o outcome, err error
 	case o.verdict == nameTaken:
 		o.note = fmt.Sprintf("the bucket %s and its objects were left out, because another account has that name now", schema.Other(row.Key))
 	case o.verdict == linkTaken:
-		o.note = "its link to single sign-on was left out, because that person has another account now; to move it, " +
-			"run `grapevine community sso link @NAME --from @OTHER --secret-file FILE`"
+		var holder social.User
+		holder, err = a.Users.LinkedAccount(ctx, schema.Other(row.Key))
+		o.note = fmt.Sprintf("its link to single sign-on was left out, because that person has another account now; "+
+			"to move it, run `grapevine community sso link @%s --from @%s --secret-file FILE`", a.Username, holder.Username)
 	case o.verdict == restored && o.existed && row.Key.Family == schema.FamilyFollowing: // it must not get a request as well
 		o.rows = []store.Entry{row.Entry}
 	case o.verdict == restored:
