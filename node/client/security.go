@@ -18,6 +18,11 @@ func (c *Client) SetEmail(ctx context.Context, address, password string) error {
 	return c.call(ctx, "PUT", userPath(Me)+"/email", NewEmail{Email: address, Proof: Proof{Password: password}}, nil)
 }
 
+// CorrectEmail is SetEmail for an account that cannot log in until its address is confirmed.
+func (c *Client) CorrectEmail(ctx context.Context, address string, owner Credentials) error {
+	return c.call(ctx, "POST", "/v1/unconfirmed/email", social.AddressCorrection{Email: address, Credentials: owner}, nil)
+}
+
 // ConfirmEmail confirms an address. It needs no token.
 func (c *Client) ConfirmEmail(ctx context.Context, code string) error {
 	return c.call(ctx, "POST", "/v1/email-confirmations/"+url.PathEscape(code), nil, nil)

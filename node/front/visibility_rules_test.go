@@ -113,6 +113,7 @@ var rules = map[string]rule{
 
 	"set-reply-policy": {id: "hidden", body: `{"reply_policy":"mentioned"}`}, "hide-reply": {id: "hidden"}, "unhide-reply": {id: "hidden"},
 	"get-auto-delete": {}, "set-auto-delete": {body: `{"days":0}`}, "get-account-links": {}, "export-for-owner": {},
+	"correct-email":    {body: `{"username":"{me}","password":"a guess","email":"a@example.org"}`},
 	"export-suspended": {body: `{"username":"{me}","password":"a guess"}`}, "delete-suspended": {body: `{"username":"{me}","password":"a guess"}`},
 	"list-sign-up-rules": {}, "add-sign-up-rule": {body: `{"value":"x"}`}, "remove-sign-up-rule": {id: "list-ada"}, "import-sign-up-rules": {body: "x"},
 	"get-sign-up-challenge": {queries: []string{"?username=ada"}, aggregates: true},

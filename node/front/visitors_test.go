@@ -37,6 +37,7 @@ var openOperations = []string{
 	"POST /v1/users", "POST /v1/sessions", "POST /v1/appeals", "GET /v1/sign-up-challenge", "POST /v1/suspended/export", "POST /v1/suspended/delete",
 	"POST /v1/passkeys/challenges", "POST /v1/passkeys/tickets", "POST /v1/sso/flows", "POST /v1/sso/tickets", "POST /v1/sso/accounts", "POST /v1/sso/links",
 	"POST /v1/password-resets", "POST /v1/password-resets/{code}", "POST /v1/email-confirmations/{code}",
+	"POST /v1/unconfirmed/email",
 	"GET /healthz", "GET /readyz", "GET /metrics", "GET /docs", "GET /openapi.json",
 }
 

@@ -204,6 +204,9 @@ func (f fakeSecurity) Security(ctx context.Context, who social.Identity, ref str
 func (f fakeSecurity) SetEmail(ctx context.Context, who social.Identity, ref, password, address string) error {
 	return f.recordRefs(ref).write(ctx, who)
 }
+func (f fakeSecurity) CorrectAddress(ctx context.Context, _ social.AddressCorrection) error {
+	return f.write(ctx, social.Identity{})
+}
 func (f fakeSecurity) ConfirmEmail(ctx context.Context, code string) error {
 	return f.recordRefs(code).write(ctx, social.Identity{})
 }

@@ -15,6 +15,7 @@ import (
 type Security interface {
 	Security(ctx context.Context, who social.Identity, ref string) (social.Security, error)
 	SetEmail(ctx context.Context, who social.Identity, ref, password, address string) error
+	CorrectAddress(ctx context.Context, in social.AddressCorrection) error
 	ConfirmEmail(ctx context.Context, code string) error
 	AskForReset(ctx context.Context, username, address string) error
 	Reset(ctx context.Context, code, password string) error
@@ -72,6 +73,13 @@ func (a *api) recoveryRoutes() {
 		Body apitypes.NewEmail
 	}) (*struct{}, error) {
 		return nil, a.Security.SetEmail(ctx, viewer(ctx), in.User, in.Body.Password, in.Body.Email)
+	})
+	register(a, anyone.with(open, slow), huma.Operation{
+		OperationID: "correct-email", Method: http.MethodPost, Path: "/v1/unconfirmed/email", Tags: tags,
+		Summary:       "Correct your email address while your account awaits its confirmation",
+		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusUnauthorized, http.StatusConflict},
+	}, func(ctx context.Context, in *struct{ Body social.AddressCorrection }) (*struct{}, error) {
+		return nil, a.Security.CorrectAddress(ctx, in.Body)
 	})
 	register(a, anyone.with(open), huma.Operation{
 		OperationID: "confirm-email", Method: http.MethodPost, Path: confirmationsPath + "{code}", Tags: tags, DefaultStatus: http.StatusNoContent,

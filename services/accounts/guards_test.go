@@ -28,6 +28,7 @@ const (
 	confirmation
 	keys
 	link
+	correction
 )
 
 // way is a route that takes a password or a ticket, which replaces $ in its body.
@@ -51,6 +52,7 @@ var ways = map[string]way{
 	"POST /v1/appeals":                           {lockedOut, named + `,"text":"sorry"`},
 	"POST /v1/suspended/export":                  {lockedOut, named},
 	"POST /v1/suspended/delete":                  {lockedOut, named},
+	"POST /v1/unconfirmed/email":                 {correction, named + `,"email":"new@example.org"`},
 	"POST /v1/users/{user}/deletion":             {confirmation, proof},
 	"POST /v1/users/{user}/move":                 {confirmation, proof + `,"to":"@ada@example.org"`},
 	"POST /v1/users/{user}/passkeys/options":     {confirmation, proof},
@@ -81,6 +83,19 @@ func password(prepare func(club)) func(club) string {
 	}
 }
 
+func ticketBefore(change func(club)) func(club) string {
+	return func(w club) string {
+		defer change(w)
+		return testenv.Must(w.finish(true, claims{"sub": "1", "auth_time": signintest.MockTime}, nil)).Ticket
+	}
+}
+
+func everyUse(reason string) map[use]string {
+	return map[use]string{
+		login: reason, link: reason, keys: reason, lockedOut: reason, confirmation: reason, correction: reason,
+	}
+}
+
 func addSecurityKey(w club) {
 	key := &signintest.Key{ID: "key", Origin: site}
 	options := testenv.Must(w.As("ada", 0).PasskeyOptions(w.T.Context(), simcluster.Password))
@@ -92,7 +107,7 @@ func makeOnly(w club) { w.set(func(p *social.Provider) { p.Only = true }) }
 var guards = map[string]guard{
 	"a wrong password": {
 		func(club) string { return "not the password" },
-		map[use]string{login: "wrong", link: "wrong", keys: "wrong", lockedOut: "wrong"},
+		map[use]string{login: "wrong", link: "wrong", keys: "wrong", lockedOut: "wrong", correction: "wrong"},
 	},
 	"a wrong password in a session": {
 		func(club) string { return "not the password" },
@@ -100,7 +115,9 @@ var guards = map[string]guard{
 	},
 	"single sign-on as the only way": {
 		password(makeOnly),
-		map[use]string{login: "only way", link: "another single sign-on", keys: "only way", confirmation: "only way"},
+		map[use]string{
+			login: "only way", link: "another single sign-on", keys: "only way", confirmation: "only way", correction: "only way",
+		},
 	},
 	"single sign-on as the only way, while suspended": {
 		password(func(w club) { makeOnly(w); w.suspend("@ada") }),
@@ -108,9 +125,9 @@ var guards = map[string]guard{
 	},
 	"a suspension": {
 		password(func(w club) { w.suspend("@ada") }),
-		map[use]string{login: "suspended", link: "suspended", confirmation: "suspended"},
+		map[use]string{login: "suspended", link: "suspended", confirmation: "suspended", correction: "suspended"},
 	},
-	"good standing": {password(func(club) {}), map[use]string{lockedOut: "not suspended"}},
+	"good standing": {password(func(club) {}), map[use]string{lockedOut: "not suspended", correction: "no confirmation"}},
 	"a second factor": {
 		password(func(w club) { addSecurityKey(w); w.Succeeds(w.Operator().RemoveIdentityLink(w.T.Context(), "@ada")) }),
 		map[use]string{login: "two-factor", link: "two-factor"},
@@ -123,12 +140,29 @@ var guards = map[string]guard{
 		func(w club) string { return w.signOn("1").Ticket },
 		map[use]string{confirmation: "not just authenticated"},
 	},
+	"a ticket whose link is removed": {
+		ticketBefore(func(w club) { w.Succeeds(w.Operator().RemoveIdentityLink(w.T.Context(), "@ada")) }),
+		everyUse("no longer linked"),
+	},
+	"a ticket of the previous provider": {
+		ticketBefore(func(w club) {
+			w.set(func(p *social.Provider) { p.Issuer, p.Links = w.mock.Realm("other"), social.DropLinks })
+		}),
+		everyUse("no longer linked"),
+	},
+	"a ticket of the person who had the account before": {
+		ticketBefore(func(w club) {
+			w.Succeeds(w.Operator().SetIdentityLink(w.T.Context(), "@ada", client.LinkTarget{Subject: "3"}))
+			w.Refused(401, "")(w.As("ada", 0).Security(w.T.Context()))
+		}),
+		map[use]string{login: "wrong", link: "wrong", keys: "wrong", lockedOut: "wrong", correction: "wrong"},
+	},
 	"an expired ticket": {
 		func(w club) string {
 			defer time.Sleep(11 * time.Minute)
 			return w.signOn("1").Ticket
 		},
-		map[use]string{login: "wrong", link: "wrong", keys: "wrong", lockedOut: "wrong"},
+		map[use]string{login: "wrong", link: "wrong", keys: "wrong", lockedOut: "wrong", correction: "wrong"},
 	},
 }
 

@@ -163,14 +163,26 @@ func TestASuspensionBlocksThePersonBehindTheAccount(t *testing.T) {
 }
 
 func TestDeletingASuspendedAccountBlocksAPersonWhomTheSuspensionHasNot(t *testing.T) {
-	withClub(t, func(w club) {
-		ctx := w.T.Context()
-		w.suspend("@ada")
-		w.Succeeds(w.Operator().SetIdentityLink(ctx, "@ada", client.LinkTarget{Subject: "2"}))
-		w.Succeeds(w.visitor.DeleteSuspended(ctx, social.Credentials{Username: "ada", Password: w.signOn("2").Ticket}))
-		w.Settle()
-		w.Refused(403, "no sign-up or link")(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "again"}))
-	})
+	for by, remove := range map[string]func(club){
+		"its owner": func(w club) {
+			owner := social.Credentials{Username: "ada", Password: w.signOn("2").Ticket}
+			w.Succeeds(w.visitor.DeleteSuspended(w.T.Context(), owner))
+		},
+		"staff": func(w club) {
+			removal := social.NewAction{Action: social.ActDelete, User: "@ada", Reason: "spam"}
+			w.Succeeds(w.Operator().Moderate(w.T.Context(), removal))
+		},
+	} {
+		t.Run(by, func(t *testing.T) {
+			withClub(t, func(w club) {
+				w.suspend("@ada")
+				w.Succeeds(w.Operator().SetIdentityLink(w.T.Context(), "@ada", client.LinkTarget{Subject: "2"}))
+				remove(w)
+				w.Settle()
+				w.Refused(403, "no sign-up or link")(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "again"}))
+			})
+		})
+	}
 }
 
 func TestRequestsAtOnceLinkAPersonToOneAccountAtMost(t *testing.T) {
@@ -270,6 +282,33 @@ func TestEverySignUpModeCanBeCompletedWithoutOptionalClaims(t *testing.T) {
 	})
 }
 
+func TestAMistypedAddressCanBeCorrectedBeforeTheFirstLogin(t *testing.T) {
+	withClub(t, func(w club) {
+		ctx := w.T.Context()
+		w.configure(social.SettingsPatch{RequireEmail: new(true)})
+		w.Succeeds(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "bob", Email: new("bob@mistyped.example")}))
+		w.Succeeds(w.visitor.SignUp(ctx,
+			client.SignUp{Username: "cy", Password: simcluster.Password, Email: "cy@mistyped.example"}))
+		owners := map[string]string{"bob": w.signOn("2").Ticket, "cy": simcluster.Password}
+		strays := w.Mailed()
+		for name, secret := range owners {
+			owner := social.Credentials{Username: name, Password: secret}
+			w.Refused(422, "email")(nil, w.visitor.CorrectEmail(ctx, "no address", owner))
+			w.Succeeds(w.visitor.CorrectEmail(ctx, name+"@example.org", owner))
+		}
+		corrected := w.Mailed()
+		w.Equal("2 2", len(strays), len(corrected))
+		for i := range corrected {
+			w.Refused(404, "")(nil, w.visitor.ConfirmEmail(ctx, strays[i].Code))
+			w.Succeeds(w.visitor.ConfirmEmail(ctx, corrected[i].Code))
+		}
+		for name, secret := range owners {
+			w.Tokens[name] = testenv.Must(w.visitor.LogIn(ctx, name, secret)).Token
+			w.Equal(name+"@example.org", testenv.Must(w.As(name, 0).Security(ctx)).Email)
+		}
+	})
+}
+
 func TestARestoreLeavesAPersonsLoginsWithTheNewerAccount(t *testing.T) {
 	withClub(t, func(w club) {
 		ctx := w.T.Context()
@@ -285,6 +324,6 @@ func TestARestoreLeavesAPersonsLoginsWithTheNewerAccount(t *testing.T) {
 		choice := client.AccountChoice{Account: "@ada"}
 		restored := testenv.Must(w.Operator().RestoreAccount(ctx, backup, choice))
 		w.Settle()
-		w.Equal("newer true", w.signOn("1").Username, strings.Contains(fmt.Sprint(restored.Notes), "another account now"))
+		w.Equal("newer true", w.signOn("1").Username, strings.Contains(fmt.Sprint(restored.Notes), "@ada --from @newer"))
 	})
 }

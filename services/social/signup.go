@@ -115,6 +115,12 @@ type AccountLink struct {
 	IP       string `json:"ip,omitempty" doc:"The address that they share. Absent if they share a mailbox."`
 }
 
+// AddressCorrection is the input for replacing the address of an account that awaits its confirmation.
+type AddressCorrection struct {
+	Email string `json:"email" minLength:"1" maxLength:"254"`
+	Credentials
+}
+
 // Credentials stand in for the token that a suspended or disabled account cannot get.
 type Credentials struct {
 	Username string `json:"username" minLength:"1" maxLength:"254" doc:"The username or email address."`

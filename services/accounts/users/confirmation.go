@@ -35,32 +35,53 @@ func (s *Service) ResendConfirmation(ctx context.Context, who social.Identity, a
 	if err != nil {
 		return err
 	}
-	old := a.NewEmail
-	if old == "" {
+	if a.NewEmail == "" {
 		return social.Errorf(social.Forbidden, "no email address is awaiting confirmation")
 	}
-	if address != "" {
-		if a.NewEmail, err = addressOf(address); err != nil {
-			return err
-		}
+	if address == "" {
+		address = a.NewEmail
+	} else if address, err = addressOf(address); err != nil {
+		return err
 	}
-	if a.NewEmail != old && (who.TokenID != who.User || a.Email != "") {
+	if address != a.NewEmail && (who.TokenID != who.User || a.Email != "") {
 		return &social.Error{Kind: social.Forbidden, Field: "email", Detail: "can be corrected only with the token of the sign-up; change it in the account's settings"}
 	}
-	if err := s.limitMail(ctx, "from "+who.User); err != nil {
+	return s.askToConfirm(ctx, a, address)
+}
+
+// CorrectAddress replaces the address of an account that cannot log in until that is confirmed, and mails a code to it.
+func (s *Service) CorrectAddress(ctx context.Context, in social.AddressCorrection) error {
+	address, err := addressOf(in.Email)
+	if err != nil {
 		return err
 	}
-	if err := s.limitConfirmation(ctx, a.NewEmail); err != nil {
+	a, err := s.enter(ctx, in.Username, in.Password, attempt{intent: toCorrectAddress})
+	if err == nil {
+		err = s.checkSecondFactor(ctx, a, in.Code)
+	}
+	if err != nil {
 		return err
 	}
-	if a.NewEmail != old {
-		if err := s.checkAddress(ctx, a.user, a.NewEmail); err != nil {
+	return s.askToConfirm(ctx, a, address)
+}
+
+// askToConfirm mails a code to an address, which replaces the one that awaits confirmation.
+func (s *Service) askToConfirm(ctx context.Context, a account, address string) error {
+	if err := s.limitMail(ctx, "from "+a.user.ID); err != nil {
+		return err
+	}
+	if err := s.limitConfirmation(ctx, address); err != nil {
+		return err
+	}
+	if address != a.NewEmail {
+		if err := s.checkAddress(ctx, a.user, address); err != nil {
 			return err
 		}
-		indexed := store.Mutation{Key: schema.Address(who.User, unconfirmed(a.NewEmail)), Op: store.Put}
-		if err := s.setNewAddress(ctx, who.User, a.NewEmail, indexed); err != nil {
+		indexed := store.Mutation{Key: schema.Address(a.user.ID, unconfirmed(address)), Op: store.Put}
+		if err := s.setNewAddress(ctx, a.user.ID, address, indexed); err != nil {
 			return err
 		}
+		a.NewEmail = address
 	}
 	return s.sendConfirmation(ctx, a, social.RequestLanguages(ctx))
 }

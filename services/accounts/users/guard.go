@@ -16,14 +16,15 @@ import (
 type intent uint8
 
 const (
-	toLogIn        intent = iota
-	toRepeatSignUp        // a login that an applicant may make too
-	toLink                // a login that also links the account to single sign-on
-	toListKeys            // learn which passkeys are the second factor
-	toActLockedOut        // appeal, export or delete while suspended or disabled
-	toConfirm             // confirm a sensitive change in a session
-	toReset               // set a password with a code
-	toModerate            // use a role, or be shown or sent what is for staff
+	toLogIn          intent = iota
+	toRepeatSignUp          // a login that an applicant may make too
+	toLink                  // a login that also links the account to single sign-on
+	toListKeys              // learn which passkeys are the second factor
+	toActLockedOut          // appeal, export or delete while suspended or disabled
+	toCorrectAddress        // replace the address whose confirmation the first login awaits
+	toConfirm               // confirm a sensitive change in a session
+	toReset                 // set a password with a code
+	toModerate              // use a role, or be shown or sent what is for staff
 )
 
 // proof is how somebody has shown to own an account.
@@ -66,6 +67,12 @@ func (s *Service) permit(ctx context.Context, a account, try attempt) error {
 		if !isLockedOut {
 			return social.Errorf(social.Conflict, "the account is not suspended; log in and use its token")
 		}
+	case toCorrectAddress:
+		if isLockedOut {
+			return s.suspensionError(ctx, a)
+		} else if !a.user.Unconfirmed {
+			return social.Errorf(social.Conflict, "the account awaits no confirmation; log in, and change the address there")
+		}
 	case toConfirm:
 		if !try.proof.isRecent {
 			return errNotRecent
@@ -86,7 +93,9 @@ var errNotRecent = &social.Error{
 // a provider.
 func (s *Service) checkMethod(ctx context.Context, a account, try attempt) error {
 	switch m := try.proof.method; {
-	case m == byProvider, m == byStaffCode: // which is how a lost second factor is removed
+	case m == byProvider:
+		return s.checkStillLinked(ctx, a)
+	case m == byStaffCode: // which is how a lost second factor is removed
 		return nil
 	case m == byPasskey && try.intent == toConfirm:
 		return nil
@@ -115,6 +124,17 @@ func (s *Service) checkMethod(ctx context.Context, a account, try attempt) error
 	}
 	return social.Errorf(social.Forbidden,
 		"single sign-on is the only way to log in here; log in with %s in a browser", p.Name)
+}
+
+// checkStillLinked refuses a ticket of single sign-on that has outlived its link.
+func (s *Service) checkStillLinked(ctx context.Context, a account) error {
+	if isLinked, err := s.isLinked(ctx, a); isLinked || err != nil {
+		return err
+	}
+	return &social.Error{
+		Kind: social.Forbidden, Field: "password",
+		Detail: "is a ticket of a single sign-on that is no longer linked to the account; log in another way",
+	}
 }
 
 // checkLink refuses to link a person who has another account or is blocked, or to replace another person's link. One

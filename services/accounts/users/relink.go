@@ -91,7 +91,7 @@ func (s *Service) RemoveLinks(ctx context.Context, user string) error {
 }
 
 // Relink links an account to a person in place of its links, and tells its owner. An account that had the person's link
-// loses it if that is from; any other is a Conflict.
+// loses it if that is from; any other is a Conflict. Another person who had the account loses their logins and tickets.
 func (s *Service) Relink(ctx context.Context, user string, person social.ExternalIdentity, from string) error {
 	a, err := s.latest(ctx, user)
 	if err != nil {
@@ -103,6 +103,13 @@ func (s *Service) Relink(ctx context.Context, user string, person social.Externa
 		return err
 	} else if isTaken && holder.user.ID != from {
 		return social.Errorf(social.Conflict, "@%s has this link; name that account to move it", holder.user.Username)
+	}
+	before, err := s.links(ctx, a)
+	if err == nil && slices.ContainsFunc(before, func(l link) bool { return l.identity() != person.ID }) {
+		err = s.newGeneration(ctx, user) // first, since a repeat would no longer find the other person
+	}
+	if err != nil {
+		return err
 	}
 	if err := s.alert(ctx, a, alertLinked, s.replaceLinks(ctx, a, person, from)); err != nil || !isTaken {
 		return err

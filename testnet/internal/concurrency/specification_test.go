@@ -630,7 +630,7 @@ var exempt = map[string]each{
 	},
 	"it only hands out a code or a secret; the route that takes it has a case": {
 		`POST /v1/password-resets`, `POST /v1/moderation/users/{user}/reset`, `POST /api/v1/emails/confirmations`, `POST /oauth/authorize`,
-		`POST /v1/users/{user}/two-factor`,
+		`POST /v1/users/{user}/two-factor`, `POST /v1/unconfirmed/email`,
 	},
 	"it needs an authenticator or a provider; services/accounts races the steps that work once": {
 		`POST /v1/passkeys/tickets`, `POST /v1/users/{user}/passkeys`, `POST /v1/users/{user}/passkeys/{id}/remove`, `POST /v1/sso/tickets`, `POST /v1/sso/accounts`,

@@ -77,7 +77,12 @@ const disableTwoFactor = (done: Done) =>
 function Protections({ security, reload }: { security: Schemas['Security']; reload: Done }) {
   const { email, unconfirmed_email: unconfirmed, two_factor: isOn, recovery_codes: codes } = security;
   const provider = community.value.settings.single_sign_on;
-  const unlink = () => withPassword(t('Unlink'), (body) => api.post('/v1/users/{user}/sso/unlink', { user: 'me', body }).then(reload));
+  const unlink = () =>
+    withPassword(t('Unlink'), async (body) => {
+      await api.post('/v1/users/{user}/sso/unlink', { user: 'me', body });
+      proof.value = undefined; // a ticket ends with its link
+      await reload();
+    });
   const address = (
     <>
       {email ? <bdi>{email}</bdi> : t('Not set. Without one, only a moderator can reset your password.')}

@@ -26,7 +26,7 @@ interface Applicant {
 }
 
 /** Takes the place of the form, and the focus, which was in that. */
-function Awaiting({ email = '', isConfirmed, needsApproval }: Applicant) {
+export function Awaiting({ email = '', isConfirmed, needsApproval }: Applicant) {
   const ref = useRef<HTMLElement>(null);
   useLayoutEffect(() => ref.current?.focus(), []);
   return (

@@ -6,8 +6,8 @@ import type { Schemas } from '../core/types';
 import { community } from '../store/community';
 import { Button } from '../ui/button';
 import { Form, Input, Submit, type Values } from '../ui/form';
-import { credentials, nameField, passwordField } from './forms';
-import { ofLogin, reworded, suspensionOf } from './refusals';
+import { Awaiting, credentials, nameField, passwordField } from './forms';
+import { ofLogin, reworded, suspensionOf, unconfirmedOf } from './refusals';
 import { ofSignOn, passkeyTicket, signOn, supportsPasskeys } from './tickets';
 
 type Credentials = Schemas['Credentials'];
@@ -31,6 +31,8 @@ const ForSuspended = ({ who }: { who: Credentials }) => (
 export function LoginForm({ title = t('Log in'), send, ticket }: Props) {
   const [halfway, setHalfway] = useState<{ who: Credentials; hasPasskeys: boolean }>();
   const [suspended, setSuspended] = useState<Credentials>();
+  const [unconfirmed, setUnconfirmed] = useState<{ who: Credentials; address: string }>();
+  const [corrected, setCorrected] = useState<string>();
   const provider = send ? undefined : community.value.settings.single_sign_on;
   const asksPassword = !ticket && !provider?.only;
   useLayoutEffect(() => document.getElementById('login-code')?.focus(), [halfway]);
@@ -41,6 +43,8 @@ export function LoginForm({ title = t('Log in'), send, ticket }: Props) {
       await (send ?? logIn)({ ...who, code });
     } catch (error) {
       setSuspended(suspensionOf(error) && who);
+      const address = unconfirmedOf(error);
+      setUnconfirmed(address ? { who, address } : undefined);
       if (!code && error instanceof Problem && error.field === 'code') setHalfway({ who, hasPasskeys: error.detail.includes('passkey') });
       else reworded((problem) => (problem.status === 401 && ofSignOn(problem)) || ofLogin(problem))(error);
     }
@@ -53,6 +57,7 @@ export function LoginForm({ title = t('Log in'), send, ticket }: Props) {
 
   const submit = (values: Values) =>
     attempt(ticket ? { username: ticket.username, password: ticket.ticket } : credentials(values), values.code);
+  if (corrected) return <Awaiting email={corrected} isConfirmed={false} needsApproval={false} />;
   return (
     <Form id="login" class="card" label={title} draft="login" onSubmit={submit}>
       <h2>{title}</h2>
@@ -80,6 +85,16 @@ export function LoginForm({ title = t('Log in'), send, ticket }: Props) {
         <p class="other-way">
           <Button id="passkey" onClick={withPasskey}>
             {halfway ? t('Use a passkey or security key') : t('Log in with a passkey')}
+          </Button>
+        </p>
+      )}
+      {unconfirmed && (
+        <p class="other-way">
+          <Button
+            id="correct-address"
+            onClick={async () => (await import('./unconfirmed')).askToCorrectAddress(unconfirmed.who, unconfirmed.address, setCorrected)}
+          >
+            {t('Change email address')}
           </Button>
         </p>
       )}

@@ -10,6 +10,10 @@ export function suspensionOf(error: unknown) {
   return isSuspended ? { reason: /“(.*)”/s.exec(error.detail)?.[1] ?? '' } : undefined;
 }
 
+/** Returns the address that must be confirmed, if that is why a login was refused. */
+export const unconfirmedOf = (error: unknown) =>
+  error instanceof Problem ? /link in the email to (\S+)/.exec(error.detail)?.[1] : undefined;
+
 /** Returns the wording for a problem, if it has one. */
 type Wording = (problem: Problem) => string | undefined;
 
@@ -42,7 +46,7 @@ export function ofLogin(problem: Problem) {
   if (status === 401 && text.startsWith('is wrong')) return t('This code is wrong or already used. Wait for the next one.');
   const suspension = suspensionOf(problem);
   if (suspension) return ofSuspension(text, suspension.reason);
-  const unconfirmed = /link in the email to (\S+)/.exec(text)?.[1];
+  const unconfirmed = unconfirmedOf(problem);
   if (unconfirmed && community.peek().lacks_email) return noEmail();
   if (unconfirmed) return t('Open the link in the email to {email} to confirm your address.', { email: unconfirmed });
   if (status !== 403 || !text.includes('approval')) return undefined;
