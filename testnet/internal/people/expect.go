@@ -31,6 +31,7 @@ type Expected struct {
 	Exists, Gone bool
 	Excused      bool
 	Versions     []string // permitted texts of a post that exists
+	LostText     string   // the first text of a post whose loss is excused; otherwise ""
 	Sound        string   // URL of the post's audio file; "" if it has none, or it is unknown
 }
 
@@ -122,7 +123,7 @@ func (r *reader) post(actions []Entry) *Expected {
 		f.Excused = f.Excused || excused
 		switch {
 		case e.Action == Post && excused:
-			f.Gone = true
+			f.Gone, f.LostText = true, e.Text
 		case e.Action == Delete:
 			f.Gone = true
 			f.Exists = f.Exists && (excused || !e.Acknowledged())

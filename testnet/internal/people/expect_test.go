@@ -127,6 +127,9 @@ func TestVerdictReportsEveryKindOfViolation(t *testing.T) {
 	}{
 		{"post p 2", []Answers{answer(1, "p=new"), answer(2, "p=new")}, nil},
 		{"post p 2", []Answers{answer(1)}, []string{Lost}},
+		{"post p 1; disk-lost", []Answers{answer(1, "q=new")}, nil},
+		{"post p 1; disk-lost", []Answers{answer(1, "p=new", "q=new")}, []string{Unexpected}},
+		{"post p 2; disk-lost", []Answers{answer(1, "q=new")}, []string{Lost, Unexpected}},
 		{"post p 2; edit p 2", []Answers{answer(1, "p=new")}, []string{Lost}},
 		{"post p 2; delete p 2", []Answers{answer(1)}, nil},
 		{"post p 2; delete p 2", []Answers{answer(1, "p=new")}, []string{Resurrected}},

@@ -273,7 +273,7 @@ func (j judge) posts() {
 	}
 	seen := map[string]bool{}
 	for id, text := range j.got.Posts {
-		if j.user.Posts[id] == nil && !j.user.Maybe[text] {
+		if j.user.Posts[id] == nil && !j.user.Maybe[text] && !j.isFirstAttempt(text) {
 			j.fault(Unexpected, id, "a post that nobody made: %q", text)
 		}
 		if seen[text] {
@@ -281,6 +281,17 @@ func (j judge) posts() {
 		}
 		seen[text] = true
 	}
+}
+
+// isFirstAttempt reports whether a post with a text may be the unanswered attempt before one that is lost. A node
+// repeats a post if it loses the coordinator, and only the repetition says that the first attempt must go.
+func (j judge) isFirstAttempt(text string) bool {
+	for id, f := range j.user.Posts {
+		if _, isListed := j.got.Posts[id]; text != "" && f.LostText == text && !isListed {
+			return true
+		}
+	}
+	return false
 }
 
 func (j judge) post(id string, f *Expected) {
