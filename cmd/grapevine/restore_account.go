@@ -44,7 +44,7 @@ func (v *restoreVerb) restoreAccount(c *console, api *client.Client, file io.Rea
 		fmt.Fprintln(c.out, "Its logins, apps and keys are not restored. Posts and files that its owner deleted or edited after the backup are back as they were.")
 	}
 	for _, note := range done.Notes {
-		fmt.Fprintf(c.out, "Note: %s.\n", note)
+		fmt.Fprintf(c.out, "Note: %s.\n", c.adaptAdvice(note, v.operator))
 	}
 	c.mentionOverdue(api, v.operator)
 	return nil

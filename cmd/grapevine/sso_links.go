@@ -78,7 +78,8 @@ type linkSSOVerb struct {
 
 // Help implements kong.HelpProvider.
 func (linkSSOVerb) Help() string {
-	return `It replaces the account's link. The owners are told by email, and their sessions go on.
+	return `It replaces the account's link. The owners are told by email. If the account had another subject, it is
+logged out everywhere. It keeps its password and keys: if an intruder had it, also run "grapevine user reset".
 
   grapevine community sso link @ada --subject 8f2c1e --secret-file secret
   grapevine community sso link @ada --from @ada2 --secret-file secret`
@@ -93,7 +94,7 @@ func (v *linkSSOVerb) Run(c *console) error {
 	}
 	node, err := v.client(c)
 	if err == nil {
-		err = v.confirm(c, "let that person log in as %s, in place of anybody who is linked to it", accountRef(v.User))
+		err = v.confirm(c, "let that person log in as %s, and log out anybody else who is linked to it", accountRef(v.User))
 	}
 	if err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/p2p"
 	"grapevine/services/social"
 	"grapevine/testnet/signintest"
 	"grapevine/testnet/simcluster"
@@ -306,6 +307,100 @@ func TestAMistypedAddressCanBeCorrectedBeforeTheFirstLogin(t *testing.T) {
 			w.Tokens[name] = testenv.Must(w.visitor.LogIn(ctx, name, secret)).Token
 			w.Equal(name+"@example.org", testenv.Must(w.As(name, 0).Security(ctx)).Email)
 		}
+	})
+}
+
+func TestACorrectedAddressThatNeedsApprovalEntersTheQueue(t *testing.T) {
+	withClub(t, func(w club) {
+		ctx := w.T.Context()
+		w.configure(social.SettingsPatch{RequireEmail: new(true)})
+		rule := social.NewSignUpRule{Value: "doubtful.example", Effect: social.EffectApproval}
+		w.Succeeds(w.Operator().AddSignUpRule(ctx, social.BlockedMailDomains, rule))
+		w.Succeeds(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "bob", Email: new("bob@mistyped.example")}))
+		owner := social.Credentials{Username: "bob", Password: w.signOn("2").Ticket}
+		for _, address := range []string{"bbo@doubtful.example", "bob@doubtful.example"} {
+			w.Mailed()
+			w.Succeeds(w.visitor.CorrectEmail(ctx, address, owner))
+		}
+		w.Succeeds(w.visitor.ConfirmEmail(ctx, w.Mailed()[0].Code))
+		w.Refused(403, "approval")(w.visitor.LogIn(ctx, "bob", owner.Password))
+		w.Succeeds(w.Operator().Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@bob"}))
+		w.Succeeds(w.visitor.LogIn(ctx, "bob", owner.Password))
+	})
+}
+
+// signUpCutOff signs a person up on a node that is cut off, under the first name that the node can give.
+func (w club) signUpCutOff(node int, person client.SignOnResult, meanwhile func()) (made social.Session) {
+	var others []p2p.NodeID
+	for _, n := range slices.Delete(slices.Clone(w.Nodes), node, node+1) {
+		others = append(others, n.Name)
+	}
+	w.Settle()
+	w.Net.Partition([]p2p.NodeID{w.Nodes[node].Name}, others)
+	w.Settle()
+	for i := 0; i < 20 && made.User.ID == ""; i++ {
+		in := client.ExternalSignUp{Identity: person.Identity, Username: fmt.Sprintf("cut_%d_%d", node, i)}
+		made, _ = w.As(simcluster.Visitor, node).SignUpExternally(w.T.Context(), in)
+	}
+	meanwhile()
+	w.Net.Heal()
+	w.Converge()
+	w.Settle()
+	return made
+}
+
+// untilPlaced calls try with new subjects and each node in turn, until the ring lets it make its case.
+func (w club) untilPlaced(try func(subject string, node int) (isPlaced bool)) {
+	for i := range 100 {
+		if try(fmt.Sprint("person", i), i%len(w.Nodes)) {
+			return
+		}
+	}
+	w.T.Fatal("no node has had the right partitions")
+}
+
+func TestABlockedPersonWhoSignsUpOutOfReachOfTheRulesIsNotApproved(t *testing.T) {
+	withClub(t, func(w club) {
+		ctx := w.T.Context()
+		w.untilPlaced(func(subject string, node int) bool {
+			w.Succeeds(w.signUp(w.signOn(subject), client.ExternalSignUp{Username: subject}))
+			w.suspend("@" + subject)
+			w.Succeeds(w.visitor.DeleteSuspended(ctx, social.Credentials{Username: subject, Password: w.signOn(subject).Ticket}))
+			w.Settle()
+			made := w.signUpCutOff(node, w.signOn(subject), func() {})
+			if made.User.ID == "" {
+				return false
+			}
+			approval := social.NewAction{Action: social.ActApprove, User: made.User.ID}
+			w.Refused(409, "rules for sign-ups block")(w.Operator().Moderate(ctx, approval))
+			return true
+		})
+	})
+}
+
+func TestASecondAccountFromASplitIsNoWayAroundASuspension(t *testing.T) {
+	withClub(t, func(w club) {
+		ctx := w.T.Context()
+		w.untilPlaced(func(subject string, node int) bool {
+			person := w.signOn(subject)
+			var newer social.Session
+			older := w.signUpCutOff(node, person, func() {
+				time.Sleep(time.Second) // IDs sort by time
+				in := client.ExternalSignUp{Identity: person.Identity, Username: subject}
+				newer, _ = w.As(simcluster.Visitor, (node+1)%len(w.Nodes)).SignUpExternally(ctx, in)
+			})
+			if older.User.ID == "" || newer.User.ID == "" {
+				return false
+			}
+			works := func(s social.Session) bool { return testenv.Must(w.Operator().IdentityLinkOf(ctx, s.User.ID)).Works }
+			w.Equal("true false", works(older), works(newer))
+			w.suspend(older.User.ID)
+			owner := social.Credentials{Username: older.User.Username, Password: w.signOn(subject).Ticket}
+			w.Succeeds(w.visitor.DeleteSuspended(ctx, owner))
+			w.Settle()
+			w.Equal("", w.signOn(subject).Ticket)
+			return true
+		})
 	})
 }
 

@@ -79,11 +79,15 @@ func (s *Service) act(ctx context.Context, o order) (social.Action, error) {
 		return m, cmp.Or(by.checkOutranks(m.user), err, o.assignee.checkCanHandle(m.user), checkInput(n, m.user), m.checkDeparted(n.Action), s.checkRestorable(n, m))
 	}
 	m, err := check(ctx) // finds the account, whose slot has the post and the report too
-	if err == nil && n.Action == social.ActPurge {
+	switch {
+	case err != nil:
+	case n.Action == social.ActPurge:
 		o.purged, err = s.purge(ctx, o, m)
-	} else if err == nil && n.Action == social.ActDelete {
+	case n.Action == social.ActDelete:
 		err = s.Users.BlockIfSuspended(ctx, m.user)
-	} else if err == nil && m.appealed.Action == social.ActRemove {
+	case n.Action == social.ActApprove && m.user.Standing == social.Pending:
+		err = s.applySkippedRules(ctx, m)
+	case m.appealed.Action == social.ActRemove:
 		err = s.awaitRemoval(ctx, m.appealed)
 	}
 	if err != nil {

@@ -1,7 +1,9 @@
 package moderation
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/lookup"
@@ -59,4 +61,26 @@ func (s *Service) updateMailboxes(ctx context.Context, a social.Action) (changed
 	}
 	_, err = s.Rows.Write(ctx, store.Write{Mutations: append(ms, policy.ListChanged(social.SignUpRule{List: social.BlockedMailboxes})...)})
 	return true, err
+}
+
+// applySkippedRules refuses to approve an applicant whom the rules would have refused, had the sign-up reached them.
+func (s *Service) applySkippedRules(ctx context.Context, m target) error {
+	signUp, err := s.report(ctx, social.Identity{}, m.user.ID)
+	if err != nil && social.KindOf(err) != social.NotFound {
+		return err
+	} else if signUp.Summary != policy.RulesNotReached {
+		return nil
+	}
+	people, err := s.Users.Identities(ctx, m.user.ID)
+	for _, person := range people {
+		err = cmp.Or(err, s.Policy.CheckIdentity(ctx, person))
+	}
+	if address := cmp.Or(m.mailbox.Address, m.mailbox.Unconfirmed); address != "" && err == nil {
+		_, err = s.Policy.CheckAddress(ctx, address)
+	}
+	if social.KindOf(err) == social.Forbidden || errors.Is(err, social.ErrAddressRefused) {
+		return social.Errorf(social.Conflict, "the rules for sign-ups block the address or the single sign-on of @%s, "+
+			"and could not be reached at the sign-up; reject it, or remove the rule first", m.user.Username)
+	}
+	return err
 }

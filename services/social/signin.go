@@ -75,7 +75,7 @@ type IdentityLink struct {
 	Username string    `json:"username"`
 	Issuer   string    `json:"issuer" doc:"Under which it is stored. That stays the same if links are kept for a new issuer."`
 	LinkedAt time.Time `json:"linked_at"`
-	Works    bool      `json:"works" doc:"False if it is of another provider, or a password reset has disabled it."`
+	Works    bool      `json:"works" doc:"False for another provider, after a reset, or if an older account has it too."`
 }
 
 // LinkTarget names the person to whom the operator links an account. One of its members must be set.

@@ -53,14 +53,20 @@ func (s *Service) DeleteUnconfirmed(ctx context.Context, t schema.Timer) error {
 	})
 }
 
-// checkAddress applies the rules for sign-ups to an account's new address, which is empty for none.
-func (s *Service) checkAddress(ctx context.Context, u social.User, address string) error {
+// admitAddress applies the rules for sign-ups to an account's new address, which is empty for none. If that needs
+// approval, an unconfirmed account enters the queue, unless it is or was there.
+func (s *Service) admitAddress(ctx context.Context, u social.User, address string) error {
 	if s.policy == nil {
 		return nil
 	}
 	admitted, err := s.policy.CheckAddress(ctx, address)
-	if err == nil && admitted.NeedsApproval && u.Unconfirmed {
-		return social.InvalidField("email", "needs a moderator's approval; sign up again with this address")
+	if err != nil || !admitted.NeedsApproval || !u.Unconfirmed {
+		return err
+	}
+	fields, ms := admission(&u, "", social.Admission{NeedsApproval: true, Why: admitted.Why})
+	_, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(schema.SetStanding(u.ID, fields...), ms...)})
+	if errors.Is(err, store.ErrExists) {
+		return nil
 	}
 	return err
 }

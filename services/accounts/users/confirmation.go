@@ -74,7 +74,7 @@ func (s *Service) askToConfirm(ctx context.Context, a account, address string) e
 		return err
 	}
 	if address != a.NewEmail {
-		if err := s.checkAddress(ctx, a.user, address); err != nil {
+		if err := s.admitAddress(ctx, a.user, address); err != nil {
 			return err
 		}
 		indexed := store.Mutation{Key: schema.Address(a.user.ID, unconfirmed(address)), Op: store.Put}

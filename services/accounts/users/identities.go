@@ -37,6 +37,11 @@ func linkRows(user string) store.Range {
 	return schema.Of(schema.FamilyIdentity, user, "", false, maxLinks)
 }
 
+// accountsOf returns the reverse index rows of an identity's accounts after one, oldest first.
+func accountsOf(identity, after string) store.Range {
+	return schema.Of(schema.FamilyIdentified, identity, after, false, maxLinks)
+}
+
 func linksIn(entries []store.Entry, of account) (all []link) {
 	for _, e := range entries {
 		last, _ := e.Row.Last()
@@ -53,7 +58,7 @@ func (s *Service) linkedTo(
 	if identity == "" {
 		return none, false, nil
 	}
-	entries, err := s.rows.Scan(consistency.Everyone(ctx), schema.Of(schema.FamilyIdentified, identity, "", false, maxLinks))
+	entries, err := s.rows.Scan(consistency.Everyone(ctx), accountsOf(identity, ""))
 	if err != nil {
 		return none, false, fmt.Errorf("find the account of an identity: %w", err)
 	}
@@ -174,6 +179,15 @@ func (s *Service) unlink(ctx context.Context, a account) error {
 		return err
 	}
 	return s.alert(ctx, a, alertUnlinked, s.removeLinks(ctx, all...))
+}
+
+// unlinkNewer removes an identity's links to the accounts that are newer than one, which have never worked beside it.
+func (s *Service) unlinkNewer(ctx context.Context, identity, user string) error {
+	entries, err := s.rows.Scan(consistency.Everyone(ctx), accountsOf(identity, user))
+	for _, other := range schema.Others(entries) {
+		err = cmp.Or(err, s.removeLinks(ctx, link{key: schema.Identity(other, identity)}))
+	}
+	return err
 }
 
 // LinkAndLogIn is LogIn, and links the account to a person. It takes a password even if single sign-on is the only

@@ -90,7 +90,8 @@ func WithOwner(ctx context.Context, user string) context.Context {
 }
 
 // BlockIfSuspended blocks the people behind a suspended account, before it is deleted with its links. An earlier
-// release may have suspended it, or the operator may have linked it since.
+// release may have suspended it, or the operator may have linked it since. It also removes the links that a split has
+// given those people to other accounts, which would then begin to work.
 func (s *Service) BlockIfSuspended(ctx context.Context, u social.User) error {
 	if u.Standing != social.Suspended {
 		return nil
@@ -98,6 +99,11 @@ func (s *Service) BlockIfSuspended(ctx context.Context, u social.User) error {
 	people, err := s.Identities(ctx, u.ID)
 	if len(people) == 0 || s.policy == nil {
 		return err
+	}
+	for _, person := range people {
+		if err := s.unlinkNewer(ctx, person.ID, u.ID); err != nil {
+			return err
+		}
 	}
 	return s.policy.BlockPeople(ctx, u.ID, people)
 }

@@ -64,7 +64,7 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 		return err
 	}
 	if strings.TrimSpace(address) == "" {
-		if err := s.checkAddress(ctx, a.user, ""); err != nil {
+		if err := s.admitAddress(ctx, a.user, ""); err != nil {
 			return err
 		}
 		return s.setAddress(ctx, who.User, "")
@@ -75,7 +75,7 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	if err := s.limitMail(ctx, "from "+who.User); err != nil {
 		return err
 	}
-	if err := s.checkAddress(ctx, a.user, a.NewEmail); err != nil {
+	if err := s.admitAddress(ctx, a.user, a.NewEmail); err != nil {
 		return err
 	}
 	if err := s.limitConfirmation(ctx, a.NewEmail); err != nil {

@@ -1,6 +1,7 @@
 package users
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -71,10 +72,16 @@ func (s *Service) describeLinks(ctx context.Context, ids []string) ([]social.Ide
 	for i, id := range ids {
 		a, gone := accountOf(id, rows[2*i:])
 		for _, l := range linksIn(found[i], a) {
-			if gone == nil && !all[i].Works {
-				all[i] = social.IdentityLink{
-					User: id, Username: a.user.Username, Issuer: l.issuer, LinkedAt: l.at.UTC(), Works: l.works(p),
-				}
+			if gone != nil || all[i].Works {
+				break
+			}
+			oldest, _, err := s.linkedTo(ctx, l.identity()) // there is none until fan-out has indexed the link
+			if err != nil {
+				return nil, err
+			}
+			all[i] = social.IdentityLink{
+				User: id, Username: a.user.Username, Issuer: l.issuer, LinkedAt: l.at.UTC(),
+				Works: l.works(p) && cmp.Or(oldest.user.ID, id) == id,
 			}
 		}
 	}

@@ -72,7 +72,7 @@ func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (a social.A
 		err = s.checkPerson(ctx, further.lists, n.External)
 	}
 	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) {
-		a, err = social.Admission{NeedsApproval: true, Why: "The rules for sign-ups could not be reached"}, nil
+		a, err = social.Admission{NeedsApproval: true, Why: RulesNotReached}, nil
 	}
 	a.Work, a.WorkExpires = work, expires
 	a.NeedsApproval = a.NeedsApproval || settings.SignUp == social.SignUpApproval && invite.Code == ""
@@ -82,6 +82,9 @@ func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (a social.A
 	}
 	return a, invite, err
 }
+
+// RulesNotReached is the summary of a sign-up that is in the queue because its node could not apply the rules.
+const RulesNotReached = "The rules for sign-ups could not be reached"
 
 // checkMode refuses a sign-up that a mode does not allow, and returns its invitation if one applies.
 func (s *Service) checkMode(ctx context.Context, mode social.SignUpMode, code string) (invite social.Invite, err error) {
