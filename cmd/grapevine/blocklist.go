@@ -38,7 +38,7 @@ func (v *importDomainsVerb) Run(c *console) error {
 			}
 		}
 		if err != nil {
-			return err
+			return refusedWith(err, correctFile)
 		}
 		if c.json {
 			return c.encode(done)
@@ -76,6 +76,8 @@ func (exportDomainsVerb) Help() string {
 func (v *exportDomainsVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error { return as.ExportBlocklist(c.ctx, c.out) })
 }
+
+const correctFile = "correct the file, and run the command again"
 
 // printTitles names the lines that an import has skipped as titles.
 func printTitles(w io.Writer, titles []string) {

@@ -123,7 +123,7 @@ func (v *importSignUpsVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
 		done, err := as.ImportSignUpRules(c.ctx, v.List, v.Effect, file)
 		if err != nil {
-			return err
+			return refusedWith(err, correctFile)
 		}
 		for _, row := range done.Failed {
 			fmt.Fprintf(c.err, "line %d, %s: %s\n", row.Line, excerpt(row.Value), row.Reason)

@@ -196,6 +196,8 @@ func (w *inboundWorld) aBlocklistIsImportedOnceAndExportedAgain() {
 	w.Succeeds(w.Operator().ExportBlocklist(w.ctx, &exported))
 	w.has(&exported, strings.Join(strings.SplitAfter(file, "\n")[:1], ""), strings.SplitAfter(file, "\n")[1], "kept.example,silence,false,false,'=1+1,false\n", "quiet.example,noop,true,true,,true\n")
 	w.Refused(403, "role")(w.ada.ImportBlocklist(w.ctx, &exported, false))
+	joined := strings.NewReader("k.example\n#domain,#severity\nl.example,suspend\n")
+	w.Equal("[k.example]", mustValue(w.Operator().ImportBlocklist(w.ctx, joined, true)).Titles)
 	w.Refused(422, "#domain")(w.Operator().ImportBlocklist(w.ctx, strings.NewReader("Account address\nada@example.org\n"), false))
 }
 

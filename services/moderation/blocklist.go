@@ -154,7 +154,7 @@ func (l *blocklist) findHeader() bool {
 				l.unknown = append(l.unknown, fmt.Sprintf("%.80s", row[j]))
 			}
 		}
-		l.Drop(i + 1)
+		l.DropHeader(i)
 		return true
 	}
 	return false

@@ -103,7 +103,7 @@ func (f *ruleFile) findHeader() (isFound bool) {
 			return false
 		}
 		f.header, f.column, f.rangeEnd = row, column, end
-		f.Drop(i + 1)
+		f.DropHeader(i)
 		return true
 	}
 	return false

@@ -42,7 +42,7 @@ func TestAListIsReadAsItWasMeantOrTheDoubtIsNamed(t *testing.T) {
 		for list, files := range map[social.SignUpList]map[string]string{
 			social.BlockedMailboxes: {
 				"reporter,email|ann@ok.example,bob@spam.example":            "bob (not reporter)",
-				"Spammers||Reporter;E-Mail|ann@ok.example;bob@spam.example": "bob (not Reporter)",
+				"Spammers||Reporter;E-Mail|ann@ok.example;bob@spam.example": "bob (not Reporter) (title Spammers)",
 				"reporter,email|ann@ok.example,unknown":                     "(line 2) (not reporter)",
 				"Email|1,bob@spam.example":                                  "bob (not column 1) (title Email)",
 			},
@@ -52,6 +52,7 @@ func TestAListIsReadAsItWasMeantOrTheDoubtIsNamed(t *testing.T) {
 				"a.example,b.example|c.example,d.example":                  inDoubt,
 				"note,domain|#spam wave,a.example|ok,b.example":            "b.example (line 2) (not note)",
 				"bad domain|# a comment|a.example":                         "a.example (title bad domain)",
+				"bad .example|domain|a.example":                            "a.example (title bad .example)",
 				"a.example;b.example|c.example":                            inDoubt,
 				"a.example,bad domain,b.example":                           "a.example b.example (line 1)",
 				"a.example # like b.example, c.example|d.example":          "a.example d.example",

@@ -117,7 +117,7 @@ type ImportedDomainRules struct {
 	FailedRows     int      `json:"failed_rows" doc:"The number of all such rows."`
 	SkippedColumns []string `json:"skipped_columns,omitempty" doc:"Columns that are unknown."`
 
-	Titles []string `json:"titles,omitempty" doc:"Lines above the first entry that were taken for titles."`
+	Titles []string `json:"titles,omitempty" doc:"Lines that were taken for titles: ten, then how many more."`
 }
 
 // FailedRow is a row of a CSV file that was not imported.

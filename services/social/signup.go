@@ -71,7 +71,7 @@ type ImportedSignUpRules struct {
 	Failed     []FailedRow `json:"failed" nullable:"false" doc:"The first of the rows that could not be used."`
 
 	SkippedColumns []string `json:"skipped_columns,omitempty" doc:"The other columns, by name or else by number."`
-	Titles         []string `json:"titles,omitempty" doc:"Lines above the first entry that were taken for titles."`
+	Titles         []string `json:"titles,omitempty" doc:"Lines that were taken for titles: ten, then how many more."`
 }
 
 // Admission is the decision to accept a sign-up.

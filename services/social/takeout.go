@@ -83,7 +83,7 @@ type Imported struct {
 	Failed         []FailedRow `json:"failed,omitempty" nullable:"false" doc:"The first rows of a CSV file that were skipped."`
 	FailedRows     int         `json:"failed_rows,omitempty" doc:"The number of all such rows."`
 
-	Titles []string `json:"titles,omitempty" doc:"Lines above the first entry that were taken for titles."`
+	Titles []string `json:"titles,omitempty" doc:"Lines that were taken for titles: ten, then how many more."`
 }
 
 // Skip counts the lines of an archive that were skipped for one reason.

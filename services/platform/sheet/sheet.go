@@ -24,9 +24,10 @@ const MaxBytes = 4 << 20
 type Sheet struct {
 	Rows  [][]string
 	Lines []int // the line at which each row starts, counted from 1
-	// Titles are the first rows that NoteTitle was called for, as text.
+	// Titles are the first rows that NoteTitle was called for, as text, and then how many more there are.
 	Titles []string
 
+	titles    int // the number of those rows
 	keyed     int // the number of rows with a key
 	separator rune
 	wrapped   map[int][]byte // the text of the rows that have several lines, by their first line
@@ -37,12 +38,17 @@ const maxTitles = 10
 // NoteTitle records that a row is taken for a title. It could also be an entry with a mistake, so it is reported.
 func (s *Sheet) NoteTitle(row []string) {
 	text := strings.Join(slices.DeleteFunc(slices.Clone(row), func(cell string) bool { return cell == "" }), ", ")
-	if text != "" && len(s.Titles) < maxTitles {
+	if text == "" {
+		return
+	}
+	if s.titles++; s.titles <= maxTitles {
 		s.Titles = append(s.Titles, fmt.Sprintf("%.80s", text))
+	} else {
+		s.Titles = append(s.Titles[:maxTitles], fmt.Sprintf("(+%d)", s.titles-maxTitles))
 	}
 }
 
-// DropTitles is Drop for the rows above the first entry of a file without a known header.
+// DropTitles removes the rows above the header or the first entry, and notes those that are not comments.
 func (s *Sheet) DropTitles(n int) {
 	for _, row := range s.Rows[:n] {
 		if !strings.HasPrefix(Cell(row, 0), "#") {
@@ -50,6 +56,12 @@ func (s *Sheet) DropTitles(n int) {
 		}
 	}
 	s.Drop(n)
+}
+
+// DropHeader removes the header, which is at an index, and the titles above it.
+func (s *Sheet) DropHeader(at int) {
+	s.DropTitles(at)
+	s.Drop(1)
 }
 
 // CheckQuotes returns an Invalid error if a stray quote has swallowed rows with a key. Read has already
@@ -130,7 +142,8 @@ func split(file []byte, separator rune) Sheet {
 	}
 }
 
-// swallowsRows reports whether a row of several lines is malformed, or has a line that looks like a row of its own.
+// swallowsRows reports whether a row of several lines is malformed, has a line that looks like a row of its own, or
+// continues only with keys.
 func swallowsRows(text []byte, separator rune, isKey func(cell string) bool) bool {
 	row, err := newReader(text, separator).Read()
 	if err != nil {
@@ -138,10 +151,12 @@ func swallowsRows(text []byte, separator rune, isKey func(cell string) bool) boo
 	}
 	column := max(slices.IndexFunc(row, isKey), 0)
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return slices.ContainsFunc(lines[1:], func(line string) bool {
+	isRow := func(line string) bool {
 		cells := strings.Split(line, string(separator))
 		return len(cells) == len(row) && isKey(strings.Trim(cells[column], ` "`))
-	})
+	}
+	isText := func(line string) bool { return line != "" && !isKey(strings.Trim(line, ` "`)) }
+	return slices.ContainsFunc(lines[1:], isRow) || !slices.ContainsFunc(lines[1:], isText)
 }
 
 func newReader(file []byte, separator rune) *csv.Reader {

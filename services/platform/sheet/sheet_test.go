@@ -47,6 +47,7 @@ func TestAStrayQuoteSwallowsNoRows(t *testing.T) {
 		"a.example,\"spam\nb.example,spam\n":                     "in line 1 that is not closed",
 		"a.example;x\nb.example;\"x\nc.example;\"y\"\nd.example": "in line 2 that is not closed",
 		"a.example,\"stray\nb.example,ok\nc.example,5\"\n":       "in line 1 that is not closed",
+		"a.example,\"x\nb.example\nc.example\"\nd.example":       "in line 1 that is not closed",
 		"a.example,\"like\nb.example\nand others\"\n":            "<nil>",
 		"a.example,5\" disks\nb.example,\"spam\n":                "<nil>",
 	} {

@@ -94,7 +94,14 @@ func TestNoRowOfUsernamesIsLostWithoutAWord(t *testing.T) {
 		"cyd,true,false,\"en\nbob,true,false,\ndan,true,false,de\"\n": "in line 1 that is not closed",
 		"Account address,Languages\ncyd,\"en\nbob,\ndan,de\"\n":       "in line 2 that is not closed",
 		"\"Account\naddress\",Show boosts\nbob,true\n":                "1 [] <nil>",
-		"nobody here\nbob\n": "1 [nobody here] <nil>",
+		"nobody here\nbob\n":                  "1 [nobody here] <nil>",
+		"cyd\ndan\nAccount address\nbob\n":    "1 [cyd dan] <nil>",
+		strings.Repeat("a b\n", 13) + "bob\n": "a b (+3)] <nil>",
+		"cyd,bob\ndan,eve\n":                  "both column 1 and column 2",
+		"1,bob,true\n":                        "1 [] <nil>",
+		"bob,\"x\ncyd\ndan\"\neve\n":          "in line 1 that is not closed",
+		"\"cyd\ndan\"\nbob\n":                 "in line 1 that is not closed",
+		"\"cyd\ndan\"\n":                      "in line 1 that is not closed",
 	} {
 		w := newWorld(t)
 		ann, _ := w.signUp("ann"), w.signUp("bob")

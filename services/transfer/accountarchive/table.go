@@ -51,13 +51,54 @@ func readTable(r io.Reader, kind string) (*table, error) {
 			if kind != "" {
 				t.address = anyAddress
 			}
-			if find(t) {
-				return t, cmp.Or(t.resolveKind(), t.CheckQuotes(t.isValue))
+			if !find(t) {
+				continue
 			}
+			if t.header != nil {
+				s = t.Sheet // whose cells may have several lines
+			}
+			return t, cmp.Or(t.resolveKind(), s.CheckQuotes(t.isValue), t.checkColumn())
 		}
 	}
-	return nil, errNoFile
+	if kind != "" {
+		err = sheets[0].CheckQuotes(anyAddress.MatchString)
+	}
+	return nil, cmp.Or(err, error(errNoFile))
 }
+
+// checkColumn refuses a list of accounts if only a guess could choose its column. That of lists is the last.
+func (t *table) checkColumn() error {
+	if t.header != nil || t.kind == typeMember || valueChecks[t.kind] != nil {
+		return nil
+	}
+	if found := t.accountsIn(t.Rows[0]); len(found) > 1 {
+		return social.InvalidField("body", "may have accounts in both column %d and column %d; put one on each line, "+
+			"or say which to import with a header: Account address", found[0]+1, found[1]+1)
+	}
+	return nil
+}
+
+// accountsIn returns the columns of a row that have full addresses or, if there are none, usernames. Row numbers and
+// options count as those only if nothing else does.
+func (t *table) accountsIn(row []string) (columns []int) {
+	isName := func(cell string) bool {
+		_, isOption := sheet.ParseBool(cell)
+		return t.address.MatchString(cell) && (t.kind == typeMember || !isOption && !isNumber(cell))
+	}
+	for _, isAccount := range []func(string) bool{fullAddress.MatchString, isName, t.address.MatchString} {
+		for i, cell := range row {
+			if isAccount(cell) {
+				columns = append(columns, i)
+			}
+		}
+		if columns != nil {
+			break
+		}
+	}
+	return columns
+}
+
+func isNumber(cell string) bool { return strings.Trim(cell, "0123456789.") == "" }
 
 // isValue reports whether a cell could be in the column of the accounts, URLs or domains.
 func (t *table) isValue(cell string) bool {
@@ -135,7 +176,7 @@ func (t *table) findHeader() bool {
 			}
 		}
 		t.header, t.address = row, anyAddress
-		t.Drop(i + 1)
+		t.DropHeader(i)
 		return true
 	}
 	return false
@@ -147,15 +188,14 @@ func (t *table) findAddresses() bool {
 		return false
 	}
 	for i, row := range t.Rows {
-		if t.account = last(row, fullAddress); t.account < 0 {
-			t.account = last(row, t.address)
-		}
-		if t.account < 0 {
+		found := t.accountsIn(row)
+		if found == nil {
 			continue // a title
 		}
+		t.account = found[len(found)-1]
 		// Mastodon's lists have a title and an address. A number in place of the title is a
 		// spreadsheet's row number.
-		titled := len(row) == 2 && t.account == 1 && strings.Trim(row[0], "0123456789.") != ""
+		titled := len(row) == 2 && t.account == 1 && !isNumber(row[0])
 		_, isOption := sheet.ParseBool(t.title(row)) // of follows or mutes whose header was removed
 		if titled && fullAddress.MatchString(row[1]) || t.kind == "" && t.title(row) != "" && !isOption {
 			t.declared = []string{typeMember}
@@ -164,16 +204,6 @@ func (t *table) findAddresses() bool {
 		return true
 	}
 	return false
-}
-
-// last returns the index of the last cell that matches, or -1.
-func last(row []string, address *regexp.Regexp) int {
-	for i, cell := range slices.Backward(row) {
-		if address.MatchString(cell) {
-			return i
-		}
-	}
-	return -1
 }
 
 // title returns the title of the list to which the account of a row belongs.
