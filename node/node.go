@@ -306,7 +306,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Trends:        trending,
 		Takeout:       archives,
 		Restoring:     n.restoring,
-		AccessList:    access.Service{Rows: n.store},
+		AccessList:    access.Service{Rows: n.store, EnableAutoDelete: postService.EnableAutoDelete},
 		Insights:      insightService,
 		Bulk:          imports, Takeover: takeovers, Foreign: n.foreign,
 		Cluster: n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper, Upgrade: n.upgrade,

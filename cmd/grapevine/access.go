@@ -1,7 +1,11 @@
 package main
 
 import (
+	"errors"
 	"net/http"
+	"slices"
+	"strconv"
+	"strings"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
@@ -9,7 +13,7 @@ import (
 
 // accessVerbs list and enable what can read or act for one account without a login.
 type accessVerbs struct {
-	List   accessVerb       `cmd:"" default:"withargs" help:"List the account's email address, webhooks, keys, worker tokens and scheduled posts."`
+	List   accessVerb       `cmd:"" default:"withargs" help:"List the account's address, webhooks, keys, tokens, scheduled posts and deletion rule."`
 	Enable enableAccessVerb `cmd:"" help:"Enable what a password reset has disabled."`
 }
 
@@ -30,19 +34,34 @@ func (v *accessVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	all, t := []social.Access{}, head("id", "state", "since", "name")
+	all, err := allAccess(c)
+	if err != nil {
+		return withAccountAdvice(c, err)
+	}
+	t := head("id", "state", "since", "name")
+	for _, a := range all {
+		if a.Kind == social.AccessAutoDelete {
+			a.Name = "deletes posts after " + count(daysOf(a), "day")
+		}
+		t.add(a.ID, accessState(a.Enabled), minute(a.CreatedAt), orDash(excerpt(a.Name)))
+	}
+	return c.show(all, t)
+}
+
+func allAccess(c *console) ([]social.Access, error) {
+	all := []social.Access{}
 	for pageReq := (social.PageRequest{Limit: social.MaxPage}); ; {
 		page, err := c.client.Access(c.ctx, pageReq)
-		if err != nil {
-			return withAccountAdvice(c, err)
-		}
-		for _, a := range page.Items {
-			t.add(a.ID, accessState(a.Enabled), minute(a.CreatedAt), orDash(excerpt(a.Name)))
-		}
-		if all, pageReq.Cursor = append(all, page.Items...), page.Next; page.Next == "" {
-			return c.show(all, t)
+		if all, pageReq.Cursor = append(all, page.Items...), page.Next; err != nil || page.Next == "" {
+			return all, err
 		}
 	}
+}
+
+// daysOf returns the age at which a rule for automatic deletion deletes.
+func daysOf(rule social.Access) int {
+	days, _ := strconv.Atoi(rule.Name)
+	return days
 }
 
 func accessState(enabled bool) string {
@@ -53,8 +72,9 @@ func accessState(enabled bool) string {
 }
 
 type enableAccessVerb struct {
-	owner `embed:""`
-	ID    string `arg:"" help:"An id from grapevine access."`
+	owner       `embed:""`
+	destructive `embed:""`
+	ID          string `arg:"" help:"An id from grapevine access."`
 }
 
 // Help implements kong.HelpProvider.
@@ -69,11 +89,33 @@ func (v *enableAccessVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	switch err := c.client.EnableAccess(c.ctx, v.ID); {
+	if err = v.confirmIfDeleting(c); err == nil {
+		err = c.client.EnableAccess(c.ctx, v.ID)
+	}
+	switch {
+	case errors.As(err, new(*hinted)):
+		return err
 	case client.StatusOf(err) == http.StatusNotFound:
 		return &hinted{err, "see the ids with `grapevine access`"}
 	case err != nil:
 		return withAccountAdvice(c, err)
 	}
 	return c.say(map[string]string{"enabled": v.ID}, "enabled")
+}
+
+// confirmIfDeleting asks before the rule for automatic deletion is enabled.
+func (v *enableAccessVerb) confirmIfDeleting(c *console) error {
+	if !strings.HasPrefix(v.ID, string(social.AccessAutoDelete)) {
+		return nil
+	}
+	all, err := allAccess(c)
+	at := slices.IndexFunc(all, func(a social.Access) bool { return a.ID == v.ID })
+	if err != nil || at < 0 {
+		return err
+	}
+	rule, err := c.client.AutoDelete(c.ctx) // which lacks the days while it is disabled
+	if rule.Days = daysOf(all[at]); err != nil {
+		return err
+	}
+	return v.confirmAutoDelete(c, c.client, rule)
 }

@@ -112,10 +112,7 @@ func (v *autoDeleteVerb) Run(c *console) error {
 			KeepLikes: *cmp.Or(v.KeepLikes, &was.KeepLikes), KeepReposts: *cmp.Or(v.KeepReposts, &was.KeepReposts),
 		}
 		if err == nil && d != was && d.Days > 0 {
-			var posts int
-			if posts, err = as.CountAutoDelete(c.ctx, d); err == nil {
-				err = v.confirm(c, "delete posts that are older than %d days: %d now, and others as they age", d.Days, posts)
-			}
+			err = v.confirmAutoDelete(c, as, d)
 		}
 		if err == nil && d != was {
 			err = as.SetAutoDelete(c.ctx, d)
@@ -127,4 +124,14 @@ func (v *autoDeleteVerb) Run(c *console) error {
 		t.add(d.Days, d.DeletePinned, d.DeleteDirect, d.DeleteLiked, d.DeleteBookmarked, d.KeepPolls, d.KeepMedia, d.KeepLikes, d.KeepReposts)
 		return c.show(d, t)
 	})
+}
+
+// confirmAutoDelete says how many posts a rule deletes, and asks.
+func (d destructive) confirmAutoDelete(c *console, as *client.Client, rule social.AutoDelete) error {
+	posts, err := as.CountAutoDelete(c.ctx, rule)
+	if err != nil {
+		return err
+	}
+	return d.confirm(c, "delete posts that are older than %s: %d now, and others as they age",
+		count(rule.Days, "day"), posts)
 }

@@ -34,12 +34,20 @@ func Renew(ctx context.Context, rows store.Rows, who social.Identity, row store.
 }
 
 // Service is safe for concurrent use.
-type Service struct{ Rows store.Rows }
+type Service struct {
+	Rows store.Rows
+	// EnableAutoDelete replaces Renew for that rule, which must also be announced and started.
+	EnableAutoDelete func(context.Context, social.Identity) error
+}
 
 // Enable enables an entry of who's List. It fails with NotFound if there is none.
 func (s Service) Enable(ctx context.Context, who social.Identity, id string) error {
 	err := store.ErrNotFound
-	if i, rest := parse(id); i >= 0 {
+	switch i, rest := parse(id); {
+	case i < 0:
+	case kinds[i].key(who.User, rest) == schema.AutoDelete(who.User):
+		err = s.EnableAutoDelete(ctx, who)
+	default:
 		err = Renew(ctx, s.Rows, who, kinds[i].key(who.User, rest), kinds[i].enable...)
 	}
 	if errors.Is(err, store.ErrNotFound) {

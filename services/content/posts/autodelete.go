@@ -71,6 +71,18 @@ func (s *Service) SetAutoDelete(ctx context.Context, who social.Identity, d soci
 	})
 }
 
+// EnableAutoDelete saves again the rule that a password reset has disabled. It fails with store.ErrNotFound without one.
+func (s *Service) EnableAutoDelete(ctx context.Context, who social.Identity) error {
+	d, err := txn.Result(ctx, who.User, func(tx context.Context) (d social.AutoDelete, err error) {
+		d, _, err = s.readAutoDelete(tx, who.User)
+		return d, err
+	})
+	if err != nil || d.Days == 0 {
+		return cmp.Or(err, store.ErrNotFound)
+	}
+	return s.SetAutoDelete(ctx, who, d)
+}
+
 // CountAutoDelete counts the posts that a rule would delete now, among some that follow a post.
 func (s *Service) CountAutoDelete(
 	ctx context.Context, who social.Identity, d social.AutoDelete, after string,

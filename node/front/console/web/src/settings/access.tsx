@@ -7,6 +7,7 @@ import type { Schemas } from '../core/types';
 import { Button } from '../ui/button';
 import { confirmAction } from '../ui/dialog';
 import { PagedList } from '../ui/page';
+import { confirmRule } from './auto-delete';
 import { Group, Row } from './parts';
 
 type Access = Schemas['Access'];
@@ -28,6 +29,11 @@ function Item({ access, reload }: { access: Access; reload: () => Promise<void> 
   const name = kind === 'auto_delete' ? t('Deletes posts after {age}', { age: duration(Number(access.name), 'day') }) : access.name;
   const { label, remove } = kindOf(access);
   const named = <span class="visually-hidden"> {name || target}</span>;
+  async function enable() {
+    // A disabled rule is read without its days.
+    if (kind === 'auto_delete' && !(await confirmRule({ ...(await api.get('/v1/auto-delete')), days: Number(access.name) }))) return;
+    await api.put('/v1/access/{access}/enabled', { access: id }).then(reload);
+  }
   async function confirmRemoval() {
     if (await confirmAction({ title: label, verb: t('Delete') }, t('This cannot be undone.'))) await remove?.().then(reload);
   }
@@ -40,7 +46,7 @@ function Item({ access, reload }: { access: Access; reload: () => Promise<void> 
   return (
     <Row title={title} detail={detail.filter(Boolean).join(' · ')}>
       {!enabled && (
-        <Button data-act="enable" onClick={() => api.put('/v1/access/{access}/enabled', { access: id }).then(reload)}>
+        <Button data-act="enable" onClick={enable}>
           {t('Enable')}
           {named}
         </Button>

@@ -22,6 +22,16 @@ async function countPosts(body: Schemas['AutoDelete'], after?: string): Promise<
   return next ? posts + (await countPosts(body, next)) : posts;
 }
 
+/** Says how many posts a rule deletes, and asks. */
+export async function confirmRule(rule: Schemas['AutoDelete']) {
+  const loss = plural(
+    await countPosts(rule),
+    'This deletes {count} post now, and others as they age. It cannot be undone.',
+    'This deletes {count} posts now, and others as they age. It cannot be undone.',
+  );
+  return confirmAction({ title: t('Delete your old posts, starting now?'), verb: t('Delete') }, loss);
+}
+
 export function AutoDelete() {
   const stored = useLoad('automatic deletion', () => api.get('/v1/auto-delete'));
 
@@ -37,15 +47,7 @@ export function AutoDelete() {
       keep_likes: Number(values.keep_likes ?? 0),
       keep_reposts: Number(values.keep_reposts ?? 0),
     };
-    const question = { title: t('Delete your old posts, starting now?'), verb: t('Delete') };
-    if (body.days > 0) {
-      const loss = plural(
-        await countPosts(body),
-        'This deletes {count} post now, and others as they age. It cannot be undone.',
-        'This deletes {count} posts now, and others as they age. It cannot be undone.',
-      );
-      if (!(await confirmAction(question, loss))) return;
-    }
+    if (body.days > 0 && !(await confirmRule(body))) return;
     stored.set(await api.put('/v1/auto-delete', { body }));
     say(t('Changes saved'));
   }

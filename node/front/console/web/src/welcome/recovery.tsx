@@ -51,7 +51,7 @@ export function Reset() {
         <Input name="new_password" type="password" label={t('New password')} autocomplete="new-password" minLength={8} required />
         <p class="dim">
           {t(
-            'This logs out all devices and apps. Webhooks, access keys, worker tokens and scheduled posts stop until you enable them in Settings, under “Sessions and apps”.',
+            'This logs out all devices and apps. Webhooks, access keys, worker tokens, scheduled posts and automatic deletion stop until you enable them in Settings, under “Sessions and apps”.',
           )}
         </p>
         <Submit>{t('Set new password')}</Submit>
