@@ -37,7 +37,7 @@ func (c *Community) firstFault(ctx context.Context) (rule, detail string) {
 		return SidesKeepServing, fmt.Sprint("without faults: ", err)
 	}
 	for _, p := range c.posts {
-		if rule, detail := c.faultOf(p, stored[p.key]); rule != "" {
+		if rule, detail := c.faultOf(ctx, p, stored[p.key]); rule != "" {
 			return rule, fmt.Sprintf("%s (%s, of %s): %s", p.key, p.id, p.made.from.UTC().Format("15:04:05.000"), detail)
 		}
 	}
@@ -45,7 +45,7 @@ func (c *Community) firstFault(ctx context.Context) (rule, detail string) {
 }
 
 // faultOf judges a post, given those that are stored with its key.
-func (c *Community) faultOf(p *post, stored []item) (rule, detail string) {
+func (c *Community) faultOf(ctx context.Context, p *post, stored []item) (rule, detail string) {
 	at := slices.IndexFunc(stored, func(it item) bool { return it.ID == p.id })
 	isLost, isOlder := at < 0 && !p.mayBeDeleted, at >= 0 && (!slices.Contains(p.texts, stored[at].Text) || !p.deleted.IsZero())
 	switch {
@@ -58,7 +58,7 @@ func (c *Community) faultOf(p *post, stored []item) (rule, detail string) {
 	}
 	for _, app := range c.pollers {
 		if !app.shown[p.id] && !p.mayBeDeleted && c.wasCalm(p.made) {
-			return PollingMissesNothing, fmt.Sprintf("%s with %s has never shown it", app.path, app.bound)
+			return PollingMissesNothing, c.explainMiss(ctx, app, p)
 		}
 	}
 	for _, l := range c.listeners {
@@ -67,6 +67,14 @@ func (c *Community) faultOf(p *post, stored []item) (rule, detail string) {
 		}
 	}
 	return "", ""
+}
+
+// explainMiss tells an item that a poll has passed over from one that never entered its list.
+func (c *Community) explainMiss(ctx context.Context, app *poller, p *post) string {
+	fresh := &poller{path: app.path, bound: app.bound, shown: map[string]bool{}}
+	err := c.poll(ctx, fresh)
+	return fmt.Sprintf("%s with %s has never shown it; a new app finds it: %t (error: %v)",
+		app.path, app.bound, fresh.shown[p.id], err)
 }
 
 // stored returns the authors' posts by their keys.
