@@ -18,6 +18,7 @@ const statuses = "/api/v1/statuses"
 // publish posts a text with further parameters, as name, value pairs, and returns the id.
 func (a *app) publish(text string, more ...any) string {
 	a.t.Helper()
+	time.Sleep(time.Millisecond) // the posts of different accounts are ordered by millisecond
 	body := object{"status": text}
 	for pair := range slices.Chunk(more, 2) {
 		body[pair[0].(string)] = pair[1]
