@@ -15,6 +15,7 @@ func TestAccountChangesNeedAccountToken(t *testing.T) {
 	public := map[string]bool{
 		"get-passkey-challenge": true, "get-passkey-ticket": true, "begin-sso": true, "finish-sso": true, "sign-up-by-sso": true, "link-sso": true,
 		"sign-up": true, "log-in": true, "appeal": true, "export-suspended": true, "delete-suspended": true, "confirm-email": true, "ask-for-reset": true, "reset-password": true,
+		"correct-email": true,
 	}
 	for _, op := range operationsOf(a) {
 		if op.Method == "GET" && op.OperationID != "home-timeline" || public[op.OperationID] {

@@ -116,7 +116,8 @@ var guards = map[string]guard{
 	"single sign-on as the only way": {
 		password(makeOnly),
 		map[use]string{
-			login: "only way", link: "another single sign-on", keys: "only way", confirmation: "only way", correction: "only way",
+			login: "only way", link: "another single sign-on", keys: "only way", confirmation: "only way",
+			correction: "only way",
 		},
 	},
 	"single sign-on as the only way, while suspended": {

@@ -71,7 +71,7 @@ func (s *Service) SetAutoDelete(ctx context.Context, who social.Identity, d soci
 	})
 }
 
-// EnableAutoDelete saves again the rule that a password reset has disabled. It fails with store.ErrNotFound without one.
+// EnableAutoDelete saves again the rule that a password reset has disabled, or fails with store.ErrNotFound.
 func (s *Service) EnableAutoDelete(ctx context.Context, who social.Identity) error {
 	d, err := txn.Result(ctx, who.User, func(tx context.Context) (d social.AutoDelete, err error) {
 		d, _, err = s.readAutoDelete(tx, who.User)

@@ -14,7 +14,7 @@ import (
 var choices = map[string]int{
 	"consistency.Brief":           6,
 	"consistency.Confirm":         24,
-	"consistency.Everyone":        34,
+	"consistency.Everyone":        35,
 	"consistency.FromAll":         3,
 	"consistency.GetConfirmed":    16,
 	"consistency.Latest":          13,
