@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"errors"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -89,6 +90,10 @@ func TestOneWayLinkIsReported(t *testing.T) {
 	all[1].value.Links[0] = client.Link{To: "node-a", Error: "timed out"}
 	if r := matrix(all); len(r.Missing) != 2 || len(r.OneWay) != 0 {
 		t.Errorf("cut both ways: %+v", r)
+	}
+	all[2].err = io.EOF
+	if r := matrix(all); !strings.Contains(r.adviceOn(r.Silent[0]), "other nodes reach it") {
+		t.Errorf("cut from here alone: %+v", r)
 	}
 }
 

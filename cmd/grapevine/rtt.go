@@ -117,6 +117,13 @@ func (r rttReport) link(from, to string) (rttLink, bool) {
 	return r.Links[i], true
 }
 
+func (r rttReport) adviceOn(s silentNode) string {
+	if slices.ContainsFunc(r.Links, func(l rttLink) bool { return l.To == s.ID && l.Works }) {
+		return "other nodes reach it, so fix the network between it and the node that you have asked"
+	}
+	return "start it, or fix the network to it"
+}
+
 // clocks returns how far each node's clock is ahead of the cluster's median, in
 // milliseconds. Each node that answers yields one estimate per clock, relative to the
 // median of the clocks it sees; the result is the median of the estimates. A single wrong
@@ -176,7 +183,7 @@ func (r rttReport) print(c *console) {
 	}
 	c.table(t)
 	for _, s := range r.Silent {
-		fmt.Fprintf(c.out, "\n- node %s does not answer here: %s\n  To do: start it, or fix the network to it\n", c.nameOf(s.ID), s.Why)
+		fmt.Fprintf(c.out, "\n- node %s does not answer here: %s\n  To do: %s\n", c.nameOf(s.ID), s.Why, r.adviceOn(s))
 	}
 	for _, l := range r.Missing {
 		what := fmt.Sprintf("node %s gets no answer from %s: %s", c.nameOf(l.From), c.nameOf(l.To), l.Error)
