@@ -158,3 +158,21 @@ func TestLoggingOutMakesTheProviderAskAgain(t *testing.T) {
 	p.Click("#sso")
 	p.Visible("#provider")
 }
+
+func TestAMistypedAddressIsCorrectedOnTheLoginPage(t *testing.T) {
+	t.Parallel()
+	s, site := balanced(t)
+	s.Admin(t, "ada").Call("PATCH", "/v1/moderation/settings", map[string]bool{"require_email": true})
+	applicant := map[string]string{"username": "bob", "password": "a long password", "email": "bob@mistyped.example"}
+	(&browsertest.Account{T: t, URL: s.Cluster.URLs[0]}).Call("POST", "/v1/users", applicant)
+	p := browsertest.Open(s.Browser, t, site+"/login")
+	p.Send("#login", "username", "bob", "password", "a long password")
+	p.Click("#correct-address")
+	p.Has("dialog [name=email]", "bob@mistyped.example")
+	p.Send("dialog", "email", "bob@example.org")
+	p.Shows("main", "Thanks for signing up")
+	p.Reload()
+	p.Send("#login", "username", "bob", "password", "a long password")
+	p.Click("#correct-address")
+	p.Has("dialog [name=email]", "bob@example.org")
+}
