@@ -2,12 +2,12 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/node/config"
 	"grapevine/node/ops/backups"
 	"grapevine/node/ops/operator"
 	"grapevine/node/settings"
@@ -46,22 +46,20 @@ func (n *Node) startBackups(metrics prometheus.Registerer, gatherer *operator.Ga
 		n.settings.Sync(ctx) // while it was down, backups may have become encrypted, or more may be kept
 		n.scheduled.RunWith(ctx, changes)
 	}))
-	return n.settings.Watch(func(e *settings.Effective) error {
+	return n.settings.Watch(config.Backups, func(e *settings.Effective) (func(), error) {
 		next := backupSettings{e.BackupTo, e.BackupKeyID, e.BackupKey, strings.Join(e.BackupRecipients, ","), e.BackupEvery, e.BackupKeep, e.BackupWithoutFiles}
 		if next == used || e.Edge {
-			return nil
+			return func() {}, nil
 		}
 		change, err := n.backupChange(e)
-		if err != nil {
-			return err
-		}
-		select {
-		case <-changes:
-		default:
-		}
-		used = next
-		changes <- change
-		return nil
+		return func() {
+			select {
+			case <-changes:
+			default:
+			}
+			used = next
+			changes <- change
+		}, err
 	})
 }
 
@@ -72,7 +70,7 @@ func (n *Node) backupChange(e *settings.Effective) (func(*backups.Config), error
 		storage, err = n.deps.OpenBackups(e.BackupTo, e.BackupKeyID, e.BackupKey)
 	}
 	if e.BackupTo != "" && err != nil {
-		return nil, fmt.Errorf("--backup-to: %w", err)
+		return nil, err
 	}
 	return func(c *backups.Config) {
 		c.Storage, c.Location, c.Every, c.Keep, c.Recipients, c.Block = storage, e.BackupTo, e.BackupEvery, e.BackupKeep, recipients, n.blocks.Get

@@ -80,6 +80,8 @@ type Deps struct {
 	Cluster string
 	// AddressProblem says why others cannot reach the node at the address that it advertises, and what to do. It may be nil.
 	AddressProblem func() (what, do string)
+	// StartProblems names what the node has had to start without.
+	StartProblems []apitypes.HealthProblem
 
 	// Rejoins means that this node has been a member of a cluster. With an empty disk it
 	// must then rejoin that cluster instead of creating one.

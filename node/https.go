@@ -5,6 +5,7 @@ package node
 import (
 	"context"
 	"crypto/tls"
+	"net"
 	"net/http"
 	"net/url"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/node/apitypes"
 	"grapevine/node/certs"
 	"grapevine/node/config"
 	"grapevine/services/platform/secrets"
@@ -37,11 +39,26 @@ func (m *Machine) listenPublic(cfg config.Config, keyring *secrets.Keyring, metr
 	}
 	m.certificate = m.certs.Status
 	encrypted := m.certs.TLSConfig()
-	if m.https, err = m.bind(&m.parts, "--public-https", cfg.HTTPSAddr(), encrypted); err != nil {
+	if m.https, err = m.bindPublic(cfg, "--public-https", cfg.HTTPSAddr(), encrypted); err != nil {
 		return nil, err
 	}
-	m.redirect, err = m.bind(&m.parts, "--public-http", cfg.PublicHTTP, nil)
+	m.redirect, err = m.bindPublic(cfg, "--public-http", cfg.PublicHTTP, nil)
 	return encrypted, err
+}
+
+// bindPublic binds an address of --acme. If that is the cluster's setting, a failure leaves the listener nil.
+func (m *Machine) bindPublic(cfg config.Config, flag, addr string, encrypted *tls.Config) (net.Listener, error) {
+	l, err := m.bind(&m.parts, flag, addr, encrypted)
+	if err == nil || !cfg.IsInherited("acme") {
+		return l, err
+	}
+	m.log.Error("starting without a listener that the cluster's acme needs", "error", err)
+	m.unbound = append(m.unbound, apitypes.HealthProblem{
+		What: "it could not listen at " + flag + ", which the cluster's acme needs", Severity: apitypes.HealthDegraded,
+		Do: "read why in the node's log; free the port or permit its use, or run " +
+			"`grapevine config unset acme --secret-file FILE`; then restart the node",
+	})
+	return l, nil
 }
 
 // keepCertificate starts taking part in getting and renewing the certificate, if --acme is set.
@@ -52,10 +69,12 @@ func (m *Machine) keepCertificate(cfg config.Config) (err error) {
 	m.parts.add("the certificate", m.onceServing(func(ctx context.Context) {
 		m.certs.Run(ctx, certs.Cluster{Rows: m.store, Self: m.ID(), Alive: m.swim.Alive})
 	}))
-	if m.ready.PublicHTTPS, err = advertised(cfg, cfg.HTTPSAddr(), m.https); err != nil {
-		return err
+	if m.https != nil {
+		m.ready.PublicHTTPS, err = advertised(cfg, cfg.HTTPSAddr(), m.https)
 	}
-	m.ready.PublicHTTP, err = advertised(cfg, cfg.PublicHTTP, m.redirect)
+	if m.redirect != nil && err == nil {
+		m.ready.PublicHTTP, err = advertised(cfg, cfg.PublicHTTP, m.redirect)
+	}
 	return err
 }
 

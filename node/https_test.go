@@ -1,6 +1,8 @@
 package node_test
 
 import (
+	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -76,4 +78,27 @@ func TestOverviewDescribesTheCertificateFiles(t *testing.T) {
 	testenv.Await(t, "the missing key is reported", func() bool { return strings.Contains(status().Error, "key.pem") })
 	pair(t, dir, "second")
 	testenv.Await(t, "the problem is gone", func() bool { return !status().Failing })
+}
+
+func TestATakenPortStopsNoNodeThatHasACMEFromTheCluster(t *testing.T) {
+	t.Parallel()
+	taken := testenv.Must(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"))
+	defer taken.Close()
+	cfg := awaitingCertificate(t)
+	cfg.ACME, cfg.PublicHTTP = false, taken.Addr().String()
+	ready, stop := realnode.StartStoppable(t, cfg)
+	operator := func() *client.Client {
+		web := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+		token := testenv.Must(cfg.FindSecret()).OperatorToken()
+		return client.New(ready.URL, client.WithHTTPClient(web), client.WithToken(token))
+	}
+	change := client.ClusterSettingsPatch{Values: map[string]string{"acme": "true", "public-url": "https://example.org"}}
+	testenv.Must(operator().ChangeClusterSettings(t.Context(), change))
+	stop()
+
+	ready = realnode.Start(t, cfg)
+	problems := fmt.Sprint(testenv.Must(operator().Overview(t.Context(), false, false)).Nodes[0].Health.Problems)
+	if ready.PublicHTTPS == "" || ready.PublicHTTP != "" || !strings.Contains(problems, "listen at --public-http,") {
+		t.Errorf("%+v has the problems %s", ready, problems)
+	}
 }

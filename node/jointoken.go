@@ -35,8 +35,8 @@ func withCluster(ctx context.Context, cfg config.Config, deps *Deps, log *slog.L
 	if deps.Settings, err = cfg.ReadStored(); err != nil {
 		return cfg, err
 	}
-	cfg, err = cfg.Inherit(deps.Settings)
-	return cfg, errors.Join(err, cfg.Verify())
+	cfg = cfg.Inherit(deps.Settings)
+	return cfg, cfg.Verify()
 }
 
 // redeem fetches the secret and the settings, unless the node has a secret. If it is refused, it leaves nothing behind.

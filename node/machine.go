@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -61,6 +62,7 @@ type Machine struct {
 	pair            *certificate                // nil without --tls-cert
 	certs           *certs.Manager              // nil without --acme
 	https, redirect net.Listener                // the public listeners of --acme
+	unbound         []apitypes.HealthProblem    // why those are nil
 
 	// Metrics has the registries that /metrics serves.
 	Metrics prometheus.Gatherers
@@ -104,10 +106,11 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	deps.Process, deps.Usage = processMetrics()
 	m.Metrics = append(prometheus.Gatherers{metrics}, deps.Process...)
 	deps.OpenBackups, deps.SaveSettings = backupstore.OpenWithKeys, func(s config.Stored) error { return saveSettings(cfg, s) }
-	cfg, err := withCluster(ctx, cfg, &deps, log)
+	given, err := withCluster(ctx, cfg, &deps, log)
 	if err != nil {
 		return err
 	}
+	cfg = given.Usable()
 	_, err = cfg.FindSecret()
 	deps.SecretGiven = err == nil
 	if deps.Secret, err = cfg.LoadSecret(); err != nil {
@@ -195,7 +198,8 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	}
 	deps.Founders = func() []string { return m.swim.SeedAddrs(ctx) }
 	deps.Seeds, deps.Revoked, deps.AddressProblem = m.swim.Seeds, m.swim.Revoked(), m.swim.AddressProblem
-	m.Node, err = assemble(cfg, deps, log, metrics)
+	deps.StartProblems = m.unbound
+	m.Node, err = assemble(given, deps, log, metrics)
 	if err != nil {
 		return err
 	}
@@ -471,7 +475,7 @@ func (m *Machine) apiListeners() []apiListener {
 			apiListener{Listener: m.https, handler: http.HandlerFunc(m.answerHTTPS), operatorsAt: operatorsAt},
 			apiListener{Listener: m.redirect, handler: http.HandlerFunc(m.answerPlain), operatorsAt: operatorsAt})
 	}
-	return all
+	return slices.DeleteFunc(all, func(l apiListener) bool { return l.Listener == nil })
 }
 
 // Close stops the node and releases its resources.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"grapevine/node/config"
 	"grapevine/node/outbound/mail"
 	"grapevine/node/settings"
 	"grapevine/services/social"
@@ -16,9 +17,10 @@ func (n *Node) startMail(resets func(ctx context.Context, username, address stri
 		Dial: n.deps.DialMail, Secrets: n.secrets, Jobs: n.jobs, Resets: resets, Now: n.deps.Now, Log: n.log,
 	}
 	if n.mail, err = mail.New(cfg); err == nil {
-		err = n.settings.Watch(func(e *settings.Effective) error {
+		n.mail.Hold()
+		err = n.settings.Watch(config.Mail, func(e *settings.Effective) (func(), error) {
 			cfg.Server, cfg.Password, cfg.From = e.SMTP, e.SMTPPassword, e.MailFrom
-			return n.mail.SetServer(cfg)
+			return n.mail.PrepareServer(cfg)
 		})
 	}
 	if err != nil {

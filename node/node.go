@@ -146,25 +146,25 @@ func assemble(cfg config.Config, deps Deps, log *slog.Logger, metrics *prometheu
 	if deps.Now == nil {
 		deps.Now = time.Now
 	}
-	n := &Node{cfg: cfg, deps: deps, log: log, heat: operator.NewHeat()}
+	n := &Node{cfg: cfg.Usable(), deps: deps, log: log, heat: operator.NewHeat()}
 	n.setClock(metrics)
 	n.confineNetwork()
 	if deps.Reachable == nil {
 		n.deps.Reachable = n.deps.Members.Alive
 	}
 	n.startTracing(metrics)
-	if err := n.build(metrics); err != nil {
+	if err := n.build(cfg, metrics); err != nil {
 		return nil, errors.Join(err, n.parts.close())
 	}
 	return n, nil
 }
 
-func (n *Node) build(metrics *prometheus.Registry) error {
+func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 	if err := n.attachSecrets(); err != nil {
 		return err
 	}
 	n.trackVersion(metrics)
-	n.openSettings()
+	n.openSettings(given)
 	if err := n.openStore(metrics); err != nil {
 		return err
 	}
@@ -310,6 +310,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Insights:      insightService,
 		Bulk:          imports, Takeover: takeovers, Foreign: n.foreign,
 		Cluster: n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper, Upgrade: n.upgrade,
+		SendTestEmail:   n.mail.SendTest,
 		ClusterSettings: n.settings, JoinTokens: n.joinTokens, BackupList: n.scheduled, LostFiles: n.operator,
 		AdminOverview: n.adminOverview(moderators, census), SendsEmail: func() bool { return n.settings.Current().SMTP != "" },
 		Applications: &changes.Applications{Secrets: n.secrets, Rows: n.store, Now: n.deps.Now},

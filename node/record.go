@@ -75,12 +75,12 @@ func (m *Machine) keepRecord() {
 		return
 	}
 	m.parts.add("the record", m.onceServing(func(context.Context) {
-		_ = m.settings.Watch(func(*settings.Effective) error {
+		save := func() {
 			if err := m.saveRecord(); err != nil {
 				m.log.Warn("could not record the cluster's settings", "error", err)
 			}
-			return nil
-		})
+		}
+		_ = m.settings.Watch("", func(*settings.Effective) (func(), error) { return save, nil })
 	}))
 }
 

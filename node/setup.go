@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/config"
 	"grapevine/node/join"
 	"grapevine/node/settings"
 	"grapevine/services/platform/schema"
@@ -15,11 +16,11 @@ import (
 
 const otherClusterAdvice = "to join, start the node with an empty --data and without --secret-file; to keep what it has, remove the token"
 
-// openSettings must precede openStore.
-func (n *Node) openSettings() {
+// openSettings must precede openStore. Unlike n.cfg, given has the parts that cannot be used.
+func (n *Node) openSettings(given config.Config) {
 	n.settings = settings.New(settings.Config{
-		Node: n.cfg, Saved: n.deps.Settings, Save: n.deps.SaveSettings, Secrets: n.secrets,
-		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now,
+		Node: given, Saved: n.deps.Settings, Save: n.deps.SaveSettings, Secrets: n.secrets,
+		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now, Log: n.log,
 	})
 }
 
@@ -50,7 +51,7 @@ func (n *Node) hasNoAccounts(ctx context.Context) bool {
 
 // problems returns the health problems of the node's services.
 func (n *Node) problems() []apitypes.HealthProblem {
-	all := slices.Concat(n.scheduled.Problems(), n.fileProblems(), n.keeper.Problems(), n.settings.Problems())
+	all := slices.Concat(n.scheduled.Problems(), n.fileProblems(), n.keeper.Problems(), n.settings.Problems(), n.deps.StartProblems)
 	if n.deps.AddressProblem != nil {
 		if what, do := n.deps.AddressProblem(); what != "" {
 			all = append(all, apitypes.HealthProblem{What: what, Do: do, Severity: apitypes.HealthDegraded})

@@ -18,6 +18,7 @@ type configVerbs struct {
 	Set     configSetVerb     `cmd:"" help:"Store settings such as mail and backups in the cluster, for all nodes."`
 	Unset   configUnsetVerb   `cmd:"" help:"Remove settings from the cluster."`
 	List    configListVerb    `cmd:"" help:"List the settings that are stored in the cluster."`
+	Test    testEmailVerb     `cmd:"" name:"test-email" help:"Send an email, to test the settings for mail."`
 	Example configExampleVerb `cmd:"" help:"Print a file for --config that explains all settings."`
 }
 
@@ -50,6 +51,9 @@ func (v *configPrintVerb) Run(c *console, called *kong.Context) error {
 		default:
 			fmt.Fprintf(c.err, "No node of this version is running in %s. These are the settings that one would start with.\n", cfg.Data)
 		}
+	}
+	for _, stored := range cfg.StoredErrors() {
+		fmt.Fprintf(c.err, "Note: a node starts without %s, because of %v.\n", stored.Part, stored)
 	}
 	t := head("setting", "value", "from", "what it is")
 	for _, s := range all {

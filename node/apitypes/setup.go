@@ -13,6 +13,11 @@ type ClusterSettingsPatch struct {
 	Values map[string]string `json:"values" doc:"By the names of the flags; an empty value removes a setting. smtp-password goes with smtp, and backup-keys (ID:SECRET) with backup-to; each is removed when that changes."`
 }
 
+// TestEmail asks a node to send an email.
+type TestEmail struct {
+	To string `json:"to" minLength:"1" maxLength:"254"`
+}
+
 // NewJoinToken asks for a join token.
 type NewJoinToken struct {
 	TTLSeconds int `json:"ttl_s,omitempty" minimum:"1" maximum:"604800" doc:"How long it is valid: an hour by default, and at most a week."`

@@ -65,11 +65,10 @@ func (c Config) ReadStored() (s Stored, _ error) {
 }
 
 // Inherit returns c with the cluster's values for the settings that the node was not given. It replaces those that c has inherited before.
-func (c Config) Inherit(s Stored) (Config, error) {
+func (c Config) Inherit(s Stored) Config {
 	origins := map[string]origin{}
 	maps.Copy(origins, c.origins)
-	c.origins, c.hasStored = origins, len(s.Values) > 0
-	var all []error
+	c.origins, c.hasStored, c.unreadable = origins, len(s.Values) > 0, nil
 	for _, f := range table() {
 		at := reflect.ValueOf(&c).Elem().Field(f.index)
 		if c.IsInherited(f.name) {
@@ -83,11 +82,11 @@ func (c Config) Inherit(s Stored) (Config, error) {
 		if value := s.Values[f.name].Value; value != "" && !isOwn && IsClusterSetting(f.name) {
 			origins[f.name] = origin{FromCluster}
 			if err := f.set(&c, []string{value}); err != nil {
-				all = append(all, &SettingError{f.name, c.where(f.name), err.Error()})
+				c.unreadable = append(c.unreadable, &SettingError{f.name, c.where(f.name), err.Error(), PartOf(f.name)})
 			}
 		}
 	}
-	return c, errors.Join(all...)
+	return c
 }
 
 // IsInherited reports whether a setting has its value from the cluster.

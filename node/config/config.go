@@ -98,8 +98,9 @@ type Config struct {
 	// FFmpeg is the path of ffmpeg. Without it, videos get no preview.
 	FFmpeg string
 
-	origins   map[string]origin // where Load found each value, by name
-	hasStored bool              // the cluster has, or had, settings
+	origins    map[string]origin // where Load found each value, by name
+	unreadable []*SettingError   // of the cluster's values
+	hasStored  bool              // the cluster has, or had, settings
 }
 
 // Ready holds the addresses at which a node serves: each HOST:PORT with the actual port, and the

@@ -83,8 +83,8 @@ func Load(flags any, env func(string) (string, bool), file string) (Config, erro
 		c.Data = "grapevine-data"
 	}
 	stored, _ := c.ReadStored() // a starting node reports the error
-	c, err := c.Inherit(stored)
-	return c, errors.Join(append(all, err, c.Verify())...)
+	c = c.Inherit(stored)
+	return c, errors.Join(append(all, c.Verify())...)
 }
 
 // find returns the values of a setting from the source with the highest precedence, and

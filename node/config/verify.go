@@ -8,6 +8,7 @@ import (
 	"net/mail"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,31 +18,55 @@ import (
 )
 
 // Verify reports all errors at once, each with the source of the value and what is expected. It
-// does not access the disk or the network.
+// does not access the disk or the network. It leaves out those of StoredErrors, which do not stop a node.
 func (c Config) Verify() error {
-	v := verifier{config: c}
+	var own []error
+	for _, e := range c.errors() {
+		if !c.isStoredError(e) {
+			own = append(own, e)
+		}
+	}
+	return errors.Join(own...)
+}
+
+func (c Config) errors() []*SettingError {
+	v := verifier{config: c, all: slices.Clone(c.unreadable)}
 	v.addresses()
 	v.ring()
 	v.service()
-	v.mail()
-	v.acme()
-	return errors.Join(v.all...)
+	v.within(Backups, v.backups)
+	v.within(Mail, v.mail)
+	v.within(HTTPS, v.acme)
+	return v.all
 }
 
 // SettingError says what is wrong with a setting.
-type SettingError struct{ Name, Where, Reason string }
+type SettingError struct {
+	Name, Where, Reason string
+	// Part is what cannot work because of it.
+	Part Part
+}
 
 func (e *SettingError) Error() string { return e.Where + ": " + e.Reason }
 
 // verifier collects the errors in a Config.
 type verifier struct {
 	config Config
-	all    []error
+	all    []*SettingError
+}
+
+// within runs the checks of a part.
+func (v *verifier) within(p Part, check func()) {
+	before := len(v.all)
+	check()
+	for _, e := range v.all[before:] {
+		e.Part = p
+	}
 }
 
 func (v *verifier) wrong(bad bool, name, format string, args ...any) {
 	if bad {
-		v.all = append(v.all, &SettingError{name, v.config.where(name), fmt.Sprintf(format, args...)})
+		v.all = append(v.all, &SettingError{name, v.config.where(name), fmt.Sprintf(format, args...), Part(name)})
 	}
 }
 
@@ -101,7 +126,7 @@ func (v *verifier) service() {
 		v.check("dns", checkAddr(c.DNS, true))
 		v.check("dns-name", verifyDomain(c.DNSName))
 	}
-	v.backups()
+	v.wrong(!isWebAddress(c.PublicURL), "public-url", "%q must be a URL such as https://social.example.org", masked(c.PublicURL))
 	v.wrong(!isWebAddress(c.OTLPEndpoint), "otlp-endpoint", "%q must be a URL such as http://127.0.0.1:4318, without a user", masked(c.OTLPEndpoint))
 	_, known := levels[c.LogLevel]
 	v.wrong(!known, "log-level", "%q must be debug, info, warn or error", c.LogLevel)
@@ -110,7 +135,6 @@ func (v *verifier) service() {
 
 func (v *verifier) mail() {
 	c := v.config
-	v.wrong(!isWebAddress(c.PublicURL), "public-url", "%q must be a URL such as https://social.example.org", masked(c.PublicURL))
 	if c.SMTP == "" {
 		return
 	}

@@ -175,6 +175,7 @@ var rules = map[string]rule{
 	"restore-lost":         {body: `{"step":"begin","cluster":"x","taken":"2020-01-01T00:00:00Z"}`},
 	"change-ring":          {body: `{"copies":3}`},
 	"start-empty":          {},
+	"send-test-email":      {},
 	"get-cluster-settings": {}, "change-cluster-settings": {}, "create-join-token": {}, "list-backups": {}, "list-lost-files": {},
 	"revoke-node": {}, "get-secret": {}, "rotate-secret": {}, "finalize-upgrade": {}, "take-over": {body: "x"},
 }

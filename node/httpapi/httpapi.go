@@ -86,6 +86,7 @@ type Config struct {
 	Upgrade  Upgrade
 
 	ClusterSettings ClusterSettings
+	SendTestEmail   func(ctx context.Context, to string) error
 	JoinTokens      JoinTokens
 	BackupList      BackupList
 	AdminOverview   func(context.Context, social.Identity) (apitypes.AdminOverview, error)

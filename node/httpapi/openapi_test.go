@@ -213,6 +213,7 @@ var bodies = map[string]any{
 	"restore-account":              social.AccountRestore{Step: social.RestoreFinish, Account: postID},
 	"release-overdue":              social.OverdueQuery{},
 	"change-cluster-settings":      client.ClusterSettingsPatch{Values: map[string]string{}},
+	"send-test-email":              client.TestEmail{To: "a@example.org"},
 	"create-join-token":            client.NewJoinToken{},
 	"rotate-secret":                client.NewSecret{Secret: strings.Repeat("ab", 32)},
 	"drop-overdue":                 social.OverdueQuery{},

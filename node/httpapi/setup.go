@@ -42,6 +42,14 @@ func (a *api) setupRoutes() {
 		settings, err := a.ClusterSettings.Change(ctx, in.Body)
 		return &clusterSettingsReply{settings}, err
 	})
+	register(a, operator.with(slow, writesNothing), huma.Operation{
+		OperationID: "send-test-email", Method: http.MethodPost, Path: "/v1/cluster/test-email", Tags: tags,
+		Summary:       "Send a test email through this node's mail server",
+		Description:   "It is not queued. 409 says why it was not sent, with the server's answer.",
+		DefaultStatus: http.StatusNoContent, Errors: []int{http.StatusConflict},
+	}, func(ctx context.Context, in *struct{ Body apitypes.TestEmail }) (*struct{}, error) {
+		return nil, a.SendTestEmail(ctx, in.Body.To)
+	})
 	register(a, operator, huma.Operation{
 		OperationID: "create-join-token", Method: http.MethodPost, Path: "/v1/cluster/join-tokens", Tags: tags,
 		Summary:     "Create a token with which one machine joins the cluster",

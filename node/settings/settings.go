@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/url"
 	"path"
@@ -39,6 +40,7 @@ type Config struct {
 	Transport p2p.Transport
 	Members   p2p.Members
 	Now       func() time.Time
+	Log       *slog.Logger
 }
 
 // Effective is a node's configuration with the cluster's current settings. It is never modified.
@@ -47,6 +49,28 @@ type Effective struct {
 	// The credentials are set only if the server that they belong to is the cluster's.
 	SMTPPassword           string
 	BackupKeyID, BackupKey string
+
+	wrong []*config.SettingError
+}
+
+// Prepare checks whether a part can use some settings, and returns the function that puts them into effect.
+type Prepare func(*Effective) (apply func(), _ error)
+
+type watcher struct {
+	part    config.Part
+	prepare Prepare
+}
+
+// run prepares a part, unless its settings are known to be wrong.
+func (w watcher) run(e *Effective) (apply func(), _ *config.SettingError) {
+	if i := slices.IndexFunc(e.wrong, func(wrong *config.SettingError) bool { return wrong.Part == w.part }); i >= 0 {
+		return nil, e.wrong[i]
+	}
+	apply, err := w.prepare(e)
+	if err != nil {
+		return nil, &config.SettingError{Name: string(w.part), Where: "--" + string(w.part), Reason: err.Error(), Part: w.part}
+	}
+	return apply, nil
 }
 
 // Store is a node's copy of the settings. It is safe for concurrent use.
@@ -57,15 +81,16 @@ type Store struct {
 	changed chan struct{} // wakes Run
 
 	mu       sync.Mutex
-	stored   config.Stored // its map is never modified
-	invalid  error         // why stored is not in effect
-	watchers []func(*Effective) error
+	stored   config.Stored          // its map is never modified
+	failures []*config.SettingError // why parts of stored are not in effect
+	watchers []watcher
 }
 
 // New returns a Store that answers other nodes.
 func New(cfg Config) *Store {
 	s := &Store{cfg: cfg, cipher: secrets.NewCipher(cfg.Secrets, "cluster settings"), stored: cfg.Saved, changed: make(chan struct{}, 1)}
-	s.current.Store(&Effective{Config: cfg.Node})
+	s.current.Store(&Effective{Config: cfg.Node, wrong: cfg.Node.StoredErrors()})
+	s.note(s.Current().wrong...)
 	cfg.Transport.Handle(protocol, s.answer)
 	return s
 }
@@ -84,12 +109,33 @@ func (s *Store) Bind(cluster string) error {
 // Current returns the configuration that is in effect.
 func (s *Store) Current() *Effective { return s.current.Load() }
 
-// Watch calls use now, and returns its error. It calls it again after each change, and reports those errors in Problems.
-func (s *Store) Watch(use func(*Effective) error) error {
+// Watch applies the settings of a part now and after each change, and has prepare check a change before it is stored.
+// While they fail, the part stays as it is, and Problems says so. Watch fails only for the node's own settings.
+func (s *Store) Watch(part config.Part, prepare Prepare) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.watchers = append(s.watchers, use)
-	return use(s.Current())
+	w, e := watcher{part, prepare}, s.Current()
+	s.watchers = append(s.watchers, w)
+	apply, wrong := w.run(e)
+	switch {
+	case wrong == nil:
+		apply()
+	case slices.Contains(e.wrong, wrong) || e.IsInherited(string(part)):
+		s.note(wrong)
+	default:
+		return wrong
+	}
+	return nil
+}
+
+// note records why parts do not work. The caller holds mu.
+func (s *Store) note(all ...*config.SettingError) {
+	for _, wrong := range all {
+		if !slices.Contains(s.failures, wrong) {
+			s.failures = append(s.failures, wrong)
+			s.cfg.Log.Error("a setting of the cluster is not in effect on this node", "error", wrong)
+		}
+	}
 }
 
 // replace saves and applies other settings. The caller holds mu.
@@ -108,28 +154,34 @@ func (s *Store) replace(next config.Stored) error {
 	return nil
 }
 
-// apply puts the settings into effect, if they are valid on this node. The caller holds mu.
+// apply puts the settings into effect, for each part that can use them on this node. The caller holds mu.
 func (s *Store) apply() {
-	e, err := s.resolve(s.cfg.Node, s.stored)
-	if s.invalid = err; err != nil && len(s.stored.Values) > 0 {
-		return
-	}
-	s.invalid = nil
+	e := s.resolve(s.cfg.Node, s.stored)
 	s.current.Store(e)
-	for _, use := range s.watchers {
-		s.invalid = errors.Join(s.invalid, use(e))
+	s.failures = nil
+	s.note(e.wrong...)
+	for _, w := range s.watchers {
+		if apply, wrong := w.run(e); wrong == nil {
+			apply()
+		} else {
+			s.note(wrong)
+		}
 	}
 }
 
 // credentials has the setting that each credential belongs to.
 var credentials = map[string]string{config.SMTPPassword: "smtp", config.BackupKeys: "backup-to"}
 
-// resolve combines a node's configuration with the settings. Its errors are config.SettingErrors.
-func (s *Store) resolve(node config.Config, stored config.Stored) (*Effective, error) {
-	cfg, err := node.Inherit(stored)
-	err = errors.Join(err, cfg.Verify())
+// resolve combines a node's configuration with the settings.
+func (s *Store) resolve(node config.Config, stored config.Stored) *Effective {
+	cfg := node.Inherit(stored)
+	e := &Effective{Config: cfg, wrong: cfg.StoredErrors()}
+	if own, ok := errors.AsType[*config.SettingError](cfg.Verify()); ok { // it needs a setting that has been removed
+		e.wrong = append(e.wrong, own)
+	}
 	wrong := func(name, reason string) {
-		err = errors.Join(err, &config.SettingError{Name: name, Where: "the cluster's " + name, Reason: reason})
+		e.wrong = append(e.wrong,
+			&config.SettingError{Name: name, Where: "the cluster's " + name, Reason: reason, Part: config.PartOf(name)})
 	}
 	// A credential is encrypted together with its server's URL, so no merge can send it to another.
 	open := func(name string) string {
@@ -144,7 +196,7 @@ func (s *Store) resolve(node config.Config, stored config.Stored) (*Effective, e
 		}
 		return string(plain)
 	}
-	e := &Effective{Config: cfg, SMTPPassword: open(config.SMTPPassword)}
+	e.SMTPPassword = open(config.SMTPPassword)
 	keys := open(config.BackupKeys)
 	if e.BackupKeyID, e.BackupKey, _ = strings.Cut(keys, ":"); keys != "" && (e.BackupKeyID == "" || e.BackupKey == "") {
 		wrong(config.BackupKeys, "must be ID:SECRET")
@@ -155,7 +207,7 @@ func (s *Store) resolve(node config.Config, stored config.Stored) (*Effective, e
 	if cfg.IsInherited("backup-to") && !strings.Contains(cfg.BackupTo, "://") && !path.IsAbs(cfg.BackupTo) {
 		wrong("backup-to", "must be an absolute path, or s3://BUCKET/PREFIX")
 	}
-	return e, err
+	return e
 }
 
 // Get returns the settings without their credentials.
@@ -225,29 +277,51 @@ func (s *Store) change(values map[string]string) error {
 		set(server, at.Value) // both get one time, so that they win or lose together
 		set(name, sealed.Value)
 	}
-	_, err := s.resolve(config.Default("any"), next)
-	if wrong, ok := errors.AsType[*config.SettingError](err); ok {
+	if wrong := s.check(next, slices.Collect(maps.Keys(values))); wrong != nil {
 		return social.InvalidField("values."+wrong.Name, "%s", wrong.Reason)
 	}
 	return s.replace(next)
 }
 
+// check tries some changed settings as a new node would. It ignores other parts, so that each can be repaired by itself.
+func (s *Store) check(next config.Stored, changed []string) *config.SettingError {
+	e := s.resolve(config.Default("any"), next)
+	all := slices.Clone(e.wrong)
+	for _, w := range s.watchers {
+		if _, wrong := w.run(e); wrong != nil {
+			all = append(all, wrong)
+		}
+	}
+	for _, wrong := range all {
+		isAffected := func(name string) bool {
+			return config.PartOf(name) == wrong.Part || name == "public-url" && wrong.Part == config.HTTPS
+		}
+		if slices.ContainsFunc(changed, isAffected) {
+			return wrong
+		}
+	}
+	return nil
+}
+
 // Problems reports settings that are not in effect on this node. It names no values, because health problems are public.
 func (s *Store) Problems() []apitypes.HealthProblem {
 	s.mu.Lock()
-	invalid, isUnused := s.invalid, len(s.stored.Values)+len(s.cfg.Saved.Values) == 0
+	failures, isUnused := s.failures, len(s.stored.Values)+len(s.cfg.Saved.Values) == 0
 	s.mu.Unlock()
 	if isUnused {
 		return nil
 	}
-	if invalid != nil {
-		name := "mail or backups"
-		if wrong, ok := errors.AsType[*config.SettingError](invalid); ok {
-			name = wrong.Name
+	if len(failures) > 0 {
+		var names []string
+		for _, wrong := range failures {
+			names = append(names, wrong.Name)
 		}
 		return []apitypes.HealthProblem{{
-			What: "the cluster's latest settings are not in effect, because of a conflict or an error in " + name, Severity: apitypes.HealthDegraded,
-			Do: "see them with `grapevine config list --secret-file FILE`, and set or unset that one; or restart the node with a value of its own",
+			What: "the cluster's latest settings are not in effect, because of a conflict or an error in " +
+				strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", "),
+			Severity: apitypes.HealthDegraded,
+			Do: "read why in the node's log; see the settings with `grapevine config list --secret-file FILE`, " +
+				"and set or unset these; or restart the node with values of its own",
 		}}
 	}
 	var names []string

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"slices"
@@ -68,6 +69,7 @@ func TestAnInvalidValueChangesNothing(t *testing.T) {
 			"mail-from":                     {"smtp", "smtp://localhost"},
 			"smtp-password":                 {"smtp", "smtp://ada@mail.invalid", "mail-from", "a@example.org"},
 			"must not contain the password": {"smtp", "smtp://ada:word@mail.invalid", "mail-from", "a@example.org"},
+			"port from 1 to 65535":          {"smtp", "smtp://mail.invalid:587587", "mail-from", "a@example.org"},
 			"needs backup-to":               {"backup-keys", "a:b"},
 			"absolute path":                 {"backup-to", "backups"},
 			"duration":                      {"backup-every", "daily"},
@@ -102,6 +104,33 @@ func TestMailGoesToTheStoredServerAtOnce(t *testing.T) {
 	})
 }
 
+func TestANodeStartsWithoutMailThatCannotWork(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 1, simcluster.LAN, func(s *simcluster.Simulation) {
+		ctx := s.T.Context()
+		s.Succeeds(set(s, 0, "mail-from", "a@example.org"))
+		s.Crash(0)
+		s.Nodes[0].Settings.Values["smtp"] = config.StoredValue{Value: "smtp://mail.invalid:587587", Time: 1}
+		s.Nodes[0].Settings.Values["backup-every"] = config.StoredValue{Value: "daily", Time: 1}
+		s.Start(0)
+		s.Settle()
+		problems := func() string {
+			return fmt.Sprint(testenv.Must(s.Operator().Overview(ctx, false, false)).Nodes[0].Health.Problems)
+		}
+		s.Equal("true", strings.Contains(problems(), "an error in backup-every, smtp"))
+		ada := client.SignUp{Username: "ada", Password: simcluster.Password, Email: "ada@example.org"}
+		s.Succeeds(s.As(simcluster.Visitor, 0).SignUp(ctx, ada))
+		s.Equal("0", len(s.Mailed())) // its code is not in the log
+		s.Refused(http.StatusConflict, "not usable")(s.Operator().SendTestEmail(ctx, ada.Email))
+
+		s.Succeeds(set(s, 0, "smtp", "")) // although another part is still wrong
+		s.Succeeds(set(s, 0, "backup-every", ""))
+		time.Sleep(10 * time.Minute)
+		s.Equal("1 false", len(s.Mailed()), strings.Contains(problems(), "not in effect"))
+		s.Refused(http.StatusConflict, "no mail server")(s.Operator().SendTestEmail(ctx, ada.Email))
+	})
+}
+
 func TestCredentialsAreEncryptedAndServeOnlyTheirServerInTheirCluster(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 1, simcluster.LAN, func(s *simcluster.Simulation) {
@@ -120,7 +149,8 @@ func TestCredentialsAreEncryptedAndServeOnlyTheirServerInTheirCluster(t *testing
 			network, cfg := simnet.New(simcluster.LAN), config.Default("unused")
 			cfg.SMTP = c.own
 			store := settings.New(settings.Config{
-				Node: testenv.Must(cfg.Inherit(saved)), Saved: saved, Secrets: secrets.NewKeyring(config.Secret{1}), Transport: network.Join("a", p2p.Addrs{}).Transport(),
+				Log:  slog.New(slog.DiscardHandler),
+				Node: cfg.Inherit(saved), Saved: saved, Secrets: secrets.NewKeyring(config.Secret{1}), Transport: network.Join("a", p2p.Addrs{}).Transport(),
 			})
 			s.Succeeds(store.Bind(c.cluster))
 			s.Equal(c.want, store.Current().SMTP+" "+store.Current().SMTPPassword)

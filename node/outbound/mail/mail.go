@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"strings"
 	"sync/atomic"
 	"text/template"
 	"time"
@@ -87,21 +88,44 @@ func New(cfg Config) (*Service, error) {
 			return nil, fmt.Errorf("the template %s.txt: %w; fix it, or omit --mail-templates", name, err)
 		}
 	}
-	if err := s.SetServer(cfg); err != nil {
+	use, err := s.PrepareServer(cfg)
+	if err != nil {
 		return nil, err
 	}
+	use()
 	return s, nil
 }
 
-// SetServer sends further mail through the Server of cfg, with its password and sender. After an error, nothing has changed.
-func (s *Service) SetServer(cfg Config) (err error) {
+// PrepareServer returns the function that sends further mail through the Server of cfg, with its password and sender.
+func (s *Service) PrepareServer(cfg Config) (use func(), err error) {
 	var next *server
 	if cfg.Server != "" {
-		if next, err = newServer(cfg); err != nil {
-			return err
-		}
+		next, err = newServer(cfg)
 	}
-	s.server.Store(next)
+	return func() { s.server.Store(next) }, err
+}
+
+// Hold keeps mail in the queue until a server is set. Otherwise its codes would be logged.
+func (s *Service) Hold() { s.server.Store(unusable) }
+
+// testTime is how long SendTest waits for the server.
+const testTime = 8 * time.Second
+
+// SendTest sends a message at once, and fails with the server's answer.
+func (s *Service) SendTest(ctx context.Context, to string) error {
+	if _, err := parseAddress(to); err != nil {
+		return social.InvalidField("to", "must be an address such as ada@example.org")
+	}
+	server := s.server.Load()
+	if server == nil {
+		return social.Errorf(social.Conflict, "this node has no mail server, so it writes emails to its log; set smtp")
+	}
+	ctx, cancel := context.WithTimeout(ctx, testTime)
+	defer cancel()
+	const body = "The operator of a Grapevine community has sent this email to test its settings. They work.\n"
+	if err := server.send(ctx, rand.Text(), to, "A test from Grapevine", body); err != nil {
+		return social.Errorf(social.Conflict, "the email was not sent: %.500s", strings.ReplaceAll(err.Error(), "\n", ": "))
+	}
 	return nil
 }
 

@@ -272,3 +272,18 @@ func TestMessagesAreTranslatedAndEncoded(t *testing.T) {
 		})
 	}
 }
+
+func TestATestEmailIsSentAtOnceOrFailsWithTheServersAnswer(t *testing.T) {
+	t.Parallel()
+	withFixture(t, mail.Config{}, func(t *testing.T, w *fixture) {
+		if err := w.SendTest(t.Context(), "bob@example.org"); err != nil || len(w.messages) != 1 {
+			t.Errorf("sent %q: %v", w.messages, err)
+		}
+		w.replies = map[string]string{".": "554 spam"}
+		for to, says := range map[string]string{"bob@example.org": "554", "bob": "must be an address"} {
+			if err := w.SendTest(t.Context(), to); err == nil || !strings.Contains(err.Error(), says) {
+				t.Errorf("to %s: %v, want %q", to, err, says)
+			}
+		}
+	})
+}

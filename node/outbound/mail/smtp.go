@@ -34,10 +34,13 @@ type server struct {
 	domain  string // of this cluster
 }
 
+// unusable stands for a server whose settings are wrong.
+var unusable = new(server)
+
 func newServer(cfg Config) (*server, error) {
 	u, err := url.Parse(cfg.Server)
 	if err != nil {
-		return nil, fmt.Errorf("--smtp: %w", err)
+		return nil, err
 	}
 	port, security := gomail.DefaultPortTLS, gomail.WithTLSPolicy(gomail.TLSMandatory)
 	switch {
@@ -46,8 +49,11 @@ func newServer(cfg Config) (*server, error) {
 	case u.User == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()):
 		port, security = gomail.DefaultPort, gomail.WithTLSPolicy(gomail.NoTLS)
 	}
-	if n, err := strconv.Atoi(u.Port()); err == nil {
-		port = n
+	if u.Port() != "" {
+		n, err := strconv.ParseUint(u.Port(), 10, 16)
+		if port = int(n); err != nil || n == 0 {
+			return nil, errors.New("must have a port from 1 to 65535, such as 587")
+		}
 	}
 	s := &server{host: u.Hostname(), domain: domainOf(cfg)}
 	if s.from, err = parseAddress(cfg.From); err != nil {
@@ -72,7 +78,7 @@ func newServer(cfg Config) (*server, error) {
 				gomail.SMTPAuthSCRAMSHA1PLUS, gomail.SMTPAuthSCRAMSHA1, gomail.SMTPAuthLogin, gomail.SMTPAuthCramMD5, gomail.SMTPAuthNTLM))
 	}
 	if _, err = gomail.NewClient(s.host, s.options...); err != nil {
-		return nil, fmt.Errorf("--smtp: %w", err)
+		return nil, err
 	}
 	return s, nil
 }
@@ -100,6 +106,9 @@ func domainOf(cfg Config) string {
 
 // send delivers a message. All attempts have the same id, by which a mailbox can drop a duplicate.
 func (s *server) send(ctx context.Context, id, to, subject, body string) error {
+	if s == unusable {
+		return errors.New("the settings for mail are not usable on this node")
+	}
 	recipient, err := parseAddress(to)
 	if err != nil {
 		return errors.Join(errRefused, err)

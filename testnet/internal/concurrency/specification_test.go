@@ -641,6 +641,7 @@ var exempt = map[string]each{
 	"if an older position wins, changes are only delivered again, which consumers must expect": {`POST /v1/changes/groups/{name}`},
 	"it needs a trending link, and then does what the routes for tags and posts do":            {adminTrends + `links/{id}/approve`, adminTrends + `links/{id}/reject`},
 	"it writes nothing": {
+		`POST /v1/cluster/test-email`,
 		`POST /oauth/userinfo`, `POST /api/v1/admin/measures`, `POST /api/v1/admin/canonical_email_blocks/test`, `POST /v1/suspended/export`,
 		`POST /api/v1/collections`, `POST /api/v1/statuses/{id}/translate`, `POST /v1/passkeys/challenges`, `POST /v1/users/{user}/passkeys/options`, `POST /v1/sso/flows`,
 	},

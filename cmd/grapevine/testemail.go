@@ -1,0 +1,25 @@
+package main
+
+type testEmailVerb struct {
+	operator `embed:""`
+	To       string `arg:"" name:"address" help:"The recipient."`
+}
+
+// Help implements kong.HelpProvider.
+func (testEmailVerb) Help() string {
+	return `The node that is asked sends it at once. If that fails, the error has the mail server's answer.
+
+  grapevine config test-email ada@example.org --data /var/lib/grapevine`
+}
+
+func (v *testEmailVerb) Run(c *console) error {
+	api, err := v.client(c)
+	if err != nil {
+		return err
+	}
+	if err := api.SendTestEmail(c.ctx, v.To); err != nil {
+		return c.withAdvice(refusedWith(err,
+			"check the address, and smtp and mail-from in `grapevine config list --secret-file FILE` or the node's flags"))
+	}
+	return c.say(map[string]string{"sent": v.To}, "The mail server has accepted it. Check that it arrives at "+v.To+".")
+}
