@@ -24,8 +24,10 @@ import (
 // alone, since those may be served by others.
 const strictTransport = "max-age=15552000"
 
-// listenPublic binds the public addresses of --acme, and returns the TLS configuration of the first.
-func (m *Machine) listenPublic(cfg config.Config, keyring *secrets.Keyring, metrics prometheus.Registerer) (*tls.Config, error) {
+// openCerts returns the TLS configuration of --acme.
+func (m *Machine) openCerts(
+	cfg config.Config, keyring *secrets.Keyring, metrics prometheus.Registerer,
+) (*tls.Config, error) {
 	host, _ := cfg.PublicHost()
 	var err error
 	m.certs, err = certs.New(certs.Config{
@@ -38,27 +40,33 @@ func (m *Machine) listenPublic(cfg config.Config, keyring *secrets.Keyring, metr
 		return nil, err
 	}
 	m.certificate = m.certs.Status
-	encrypted := m.certs.TLSConfig()
-	if m.https, err = m.bindPublic(cfg, "--public-https", cfg.HTTPSAddr(), encrypted); err != nil {
-		return nil, err
-	}
-	m.redirect, err = m.bindPublic(cfg, "--public-http", cfg.PublicHTTP, nil)
-	return encrypted, err
+	return m.certs.TLSConfig(), nil
 }
 
-// bindPublic binds an address of --acme. If that is the cluster's setting, a failure leaves the listener nil.
-func (m *Machine) bindPublic(cfg config.Config, flag, addr string, encrypted *tls.Config) (net.Listener, error) {
-	l, err := m.bind(&m.parts, flag, addr, encrypted)
-	if err == nil || !cfg.IsInherited("acme") {
-		return l, err
+// listenPublic binds the public addresses of --acme. If the cluster's settings ask for one that fails, its listener is
+// nil, and there is a problem. So it must follow the node's other listeners, whose ports it could take.
+func (m *Machine) listenPublic(cfg config.Config) (problems []apitypes.HealthProblem, err error) {
+	if m.certs == nil {
+		return nil, nil
 	}
-	m.log.Error("starting without a listener that the cluster's acme needs", "error", err)
-	m.unbound = append(m.unbound, apitypes.HealthProblem{
-		What: "it could not listen at " + flag + ", which the cluster's acme needs", Severity: apitypes.HealthDegraded,
-		Do: "read why in the node's log; free the port or permit its use, or run " +
-			"`grapevine config unset acme --secret-file FILE`; then restart the node",
-	})
-	return l, nil
+	bind := func(flag, addr string, encrypted *tls.Config, isStored bool) (net.Listener, error) {
+		l, err := m.bind(&m.parts, flag, addr, encrypted)
+		if err == nil || !isStored {
+			return l, err
+		}
+		m.log.Error("starting without a listener that the cluster's settings ask for", "error", err)
+		problems = append(problems, apitypes.HealthProblem{
+			What: "it could not listen at " + flag + ", which acme needs", Severity: apitypes.HealthDegraded,
+			Do: "read why in the node's log; free the port or permit its use, or change acme or public-url in " +
+				"`grapevine config list --secret-file FILE`; then restart the node",
+		})
+		return l, nil
+	}
+	isStored, hasStoredPort := cfg.IsInherited("acme"), cfg.PublicHTTPS == "" && cfg.IsInherited("public-url")
+	if m.https, err = bind("--public-https", cfg.HTTPSAddr(), m.certs.TLSConfig(), isStored || hasStoredPort); err == nil {
+		m.redirect, err = bind("--public-http", cfg.PublicHTTP, nil, isStored)
+	}
+	return problems, err
 }
 
 // keepCertificate starts taking part in getting and renewing the certificate, if --acme is set.

@@ -96,9 +96,17 @@ func TestATakenPortStopsNoNodeThatHasACMEFromTheCluster(t *testing.T) {
 	testenv.Must(operator().ChangeClusterSettings(t.Context(), change))
 	stop()
 
-	ready = realnode.Start(t, cfg)
-	problems := fmt.Sprint(testenv.Must(operator().Overview(t.Context(), false, false)).Nodes[0].Health.Problems)
-	if ready.PublicHTTPS == "" || ready.PublicHTTP != "" || !strings.Contains(problems, "listen at --public-http,") {
-		t.Errorf("%+v has the problems %s", ready, problems)
+	problems := func() string {
+		return fmt.Sprint(testenv.Must(operator().Overview(t.Context(), false, false)).Nodes[0].Health.Problems)
+	}
+	ready, stop = realnode.StartStoppable(t, cfg)
+	if ready.PublicHTTPS == "" || ready.PublicHTTP != "" || !strings.Contains(problems(), "listen at --public-http,") {
+		t.Errorf("%+v has the problems %s", ready, problems())
+	}
+	stop()
+
+	cfg.PublicHTTP = "127.0.0.1:0"
+	if ready = realnode.Start(t, cfg); ready.PublicHTTP == "" || strings.Contains(problems(), "could not listen") {
+		t.Errorf("with a free port, %+v has the problems %s", ready, problems())
 	}
 }

@@ -62,7 +62,6 @@ type Machine struct {
 	pair            *certificate                // nil without --tls-cert
 	certs           *certs.Manager              // nil without --acme
 	https, redirect net.Listener                // the public listeners of --acme
-	unbound         []apitypes.HealthProblem    // why those are nil
 
 	// Metrics has the registries that /metrics serves.
 	Metrics prometheus.Gatherers
@@ -110,7 +109,9 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	if err != nil {
 		return err
 	}
-	cfg = given.Usable()
+	if cfg = given.Usable(); cfg.S3 != given.S3 {
+		log.Error("starting without --s3, because acme is not usable, and so it would not be encrypted")
+	}
 	_, err = cfg.FindSecret()
 	deps.SecretGiven = err == nil
 	if deps.Secret, err = cfg.LoadSecret(); err != nil {
@@ -180,6 +181,9 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	if err := m.openNetwork(ctx, cfg, deps.Keeper, log, metrics); err != nil {
 		return err
 	}
+	if deps.StartProblems, err = m.listenPublic(cfg); err != nil {
+		return err
+	}
 	// Not before the node has met its cluster: if that is too old, the directory must still be able to run in it.
 	if deps.Version, err = startingVersion(cfg.Data, format); err != nil {
 		return err
@@ -198,7 +202,6 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	}
 	deps.Founders = func() []string { return m.swim.SeedAddrs(ctx) }
 	deps.Seeds, deps.Revoked, deps.AddressProblem = m.swim.Seeds, m.swim.Revoked(), m.swim.AddressProblem
-	deps.StartProblems = m.unbound
 	m.Node, err = assemble(given, deps, log, metrics)
 	if err != nil {
 		return err
@@ -284,7 +287,7 @@ func (m *Machine) listen(cfg config.Config, keyring *secrets.Keyring, metrics pr
 		}
 	}
 	if cfg.ACME {
-		if encrypted, err = m.listenPublic(cfg, keyring, metrics); err != nil {
+		if encrypted, err = m.openCerts(cfg, keyring, metrics); err != nil {
 			return err
 		}
 	}

@@ -15,9 +15,9 @@ func (n *Node) startMail(resets func(ctx context.Context, username, address stri
 	cfg := mail.Config{
 		PasswordFile: n.cfg.SMTPPasswordFile, Templates: n.cfg.MailTemplates, PublicURL: n.cfg.PublicURL,
 		Dial: n.deps.DialMail, Secrets: n.secrets, Jobs: n.jobs, Resets: resets, Now: n.deps.Now, Log: n.log,
+		ExpectsServer: func() bool { e := n.settings.Current(); return e.SMTP != "" || e.IsInherited("smtp") },
 	}
 	if n.mail, err = mail.New(cfg); err == nil {
-		n.mail.Hold()
 		err = n.settings.Watch(config.Mail, func(e *settings.Effective) (func(), error) {
 			cfg.Server, cfg.Password, cfg.From = e.SMTP, e.SMTPPassword, e.MailFrom
 			return n.mail.PrepareServer(cfg)

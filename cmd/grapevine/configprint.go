@@ -53,7 +53,7 @@ func (v *configPrintVerb) Run(c *console, called *kong.Context) error {
 		}
 	}
 	for _, stored := range cfg.StoredErrors() {
-		fmt.Fprintf(c.err, "Note: a node starts without %s, because of %v.\n", stored.Part, stored)
+		fmt.Fprintf(c.err, "Note: a node starts, but cannot use the settings for %s: %v.\n", stored.Part, stored)
 	}
 	t := head("setting", "value", "from", "what it is")
 	for _, s := range all {

@@ -19,6 +19,7 @@ var followedElsewhere = map[string]string{
 	"came due before a restore":   "TestTheAdviceForOverdueWorkLeadsToDroppingIt",
 	"there is no certificate":     "TestDoctorSaysWhyThereIsNoCertificate",
 	"to get a new one failed":     "TestDoctorSaysWhyThereIsNoCertificate",
+	"it could not listen at":      "TestATakenPortStopsNoNodeThatHasACMEFromTheCluster",
 	"cannot be reached from here": "TestDoctorNamesWhatKeepsOtherServersOut",
 	"other servers cannot":        "TestDoctorNamesWhatKeepsOtherServersOut",
 	"a proxy ":                    "TestDoctorNamesWhatKeepsOtherServersOut",

@@ -1,5 +1,11 @@
 package main
 
+import (
+	"net/http"
+
+	"grapevine/node/client"
+)
+
 type testEmailVerb struct {
 	operator `embed:""`
 	To       string `arg:"" name:"address" help:"The recipient."`
@@ -17,9 +23,12 @@ func (v *testEmailVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	if err := api.SendTestEmail(c.ctx, v.To); err != nil {
-		return c.withAdvice(refusedWith(err,
-			"check the address, and smtp and mail-from in `grapevine config list --secret-file FILE` or the node's flags"))
+	err = api.SendTestEmail(c.ctx, v.To)
+	if status := client.StatusOf(err); status == http.StatusConflict || status == http.StatusUnprocessableEntity {
+		return &hinted{err, "check the address, and smtp and mail-from in `grapevine config list --secret-file FILE` " +
+			"or among the node's own settings"}
+	} else if err != nil {
+		return c.withAdvice(err)
 	}
 	return c.say(map[string]string{"sent": v.To}, "The mail server has accepted it. Check that it arrives at "+v.To+".")
 }

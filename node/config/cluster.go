@@ -59,7 +59,8 @@ func (c Config) ReadStored() (s Stored, _ error) {
 		return s, nil
 	}
 	if err == nil && json.Unmarshal(content, &s) != nil {
-		return Stored{}, fmt.Errorf("%s is damaged; remove it, and the node fetches it from the others", c.StoredPath())
+		return Stored{}, fmt.Errorf("%s is damaged; replace it with another node's. Or remove it: the node then "+
+			"fetches it, but lacks HTTPS and limits from it until its next restart", c.StoredPath())
 	}
 	return s, err
 }
@@ -68,7 +69,7 @@ func (c Config) ReadStored() (s Stored, _ error) {
 func (c Config) Inherit(s Stored) Config {
 	origins := map[string]origin{}
 	maps.Copy(origins, c.origins)
-	c.origins, c.hasStored, c.unreadable = origins, len(s.Values) > 0, nil
+	c.origins, c.hasStored, c.unreadable, c.removed = origins, len(s.Values) > 0, nil, nil
 	for _, f := range table() {
 		at := reflect.ValueOf(&c).Elem().Field(f.index)
 		if c.IsInherited(f.name) {
@@ -79,9 +80,13 @@ func (c Config) Inherit(s Stored) Config {
 			}
 		}
 		isOwn := origins[f.name] != origin{} || !at.IsZero() && f.text(c) != f.initial
-		if value := s.Values[f.name].Value; value != "" && !isOwn && IsClusterSetting(f.name) {
+		switch stored, isKnown := s.Values[f.name]; {
+		case !isKnown || isOwn || !IsClusterSetting(f.name):
+		case stored.Value == "":
+			c.removed = append(c.removed, f.name)
+		default:
 			origins[f.name] = origin{FromCluster}
-			if err := f.set(&c, []string{value}); err != nil {
+			if err := f.set(&c, []string{stored.Value}); err != nil {
 				c.unreadable = append(c.unreadable, &SettingError{f.name, c.where(f.name), err.Error(), PartOf(f.name)})
 			}
 		}

@@ -100,6 +100,7 @@ type Config struct {
 
 	origins    map[string]origin // where Load found each value, by name
 	unreadable []*SettingError   // of the cluster's values
+	removed    []string          // the settings that it would inherit, had the cluster not unset them
 	hasStored  bool              // the cluster has, or had, settings
 }
 

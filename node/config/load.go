@@ -82,8 +82,9 @@ func Load(flags any, env func(string) (string, bool), file string) (Config, erro
 	if c.Data == "" && c.JoinToken != "" {
 		c.Data = "grapevine-data"
 	}
-	stored, _ := c.ReadStored() // a starting node reports the error
+	stored, unread := c.ReadStored()
 	c = c.Inherit(stored)
+	c.hasStored = c.hasStored || unread != nil // a starting node reports that
 	return c, errors.Join(append(all, c.Verify())...)
 }
 

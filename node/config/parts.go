@@ -36,10 +36,15 @@ func (c Config) StoredErrors() []*SettingError {
 	return slices.DeleteFunc(c.errors(), func(e *SettingError) bool { return !c.isStoredError(e) })
 }
 
-// isStoredError reports whether a stored value is wrong, or has turned on a part whose needs the node does not meet.
+// needs has the setting without which a part cannot be turned on.
+var needs = map[Part]string{Mail: "mail-from", HTTPS: "public-url"}
+
+// isStoredError reports whether a stored value is wrong, has turned on a part that the node cannot run, or was removed
+// although a part needs it.
 func (c Config) isStoredError(e *SettingError) bool {
 	isOwnMistake := c.origins[e.Name].place != "" && PartOf(e.Name) == e.Part
-	return c.IsInherited(e.Name) || c.IsInherited(string(e.Part)) && !isOwnMistake
+	isTurnedOn := c.IsInherited(string(e.Part)) && !isOwnMistake
+	return c.IsInherited(e.Name) || isTurnedOn || slices.Contains(c.removed, needs[e.Part])
 }
 
 // Usable returns c without the parts in StartSettings that StoredErrors has. It never protects less than was meant.

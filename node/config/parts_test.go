@@ -35,6 +35,8 @@ func TestAStoredSettingStopsNoNodeAndLowersNoProtection(t *testing.T) {
 			"[acme] false :1 " + site + " 0",
 		},
 		{"acme-email=nobody", func(c *config.Config) { c.ACME, c.PublicURL = true, site }, "[acme] false  " + site + " 0"},
+		{"public-url=", func(c *config.Config) { c.ACME = true }, "[acme] false   0"},
+		{"mail-from=", func(c *config.Config) { c.SMTP = "smtp://localhost" }, "[smtp] false :1  0"},
 		{"smtp=smtp://localhost", nil, "[smtp] false :1  0"},
 		{"backup-recipients=nobody", func(c *config.Config) { c.BackupTo = "/backups" }, "[backup-to] false :1  0"},
 		{"signups-per-minute=many", nil, "[signups-per-minute] false :1  1"},

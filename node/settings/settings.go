@@ -6,7 +6,6 @@ package settings
 import (
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -176,9 +175,6 @@ var credentials = map[string]string{config.SMTPPassword: "smtp", config.BackupKe
 func (s *Store) resolve(node config.Config, stored config.Stored) *Effective {
 	cfg := node.Inherit(stored)
 	e := &Effective{Config: cfg, wrong: cfg.StoredErrors()}
-	if own, ok := errors.AsType[*config.SettingError](cfg.Verify()); ok { // it needs a setting that has been removed
-		e.wrong = append(e.wrong, own)
-	}
 	wrong := func(name, reason string) {
 		e.wrong = append(e.wrong,
 			&config.SettingError{Name: name, Where: "the cluster's " + name, Reason: reason, Part: config.PartOf(name)})

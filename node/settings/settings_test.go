@@ -131,6 +131,19 @@ func TestANodeStartsWithoutMailThatCannotWork(t *testing.T) {
 	})
 }
 
+func TestCodesLeaveTheLogOnceAServerIsStoredEvenIfItCannotWork(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.Succeeds(set(s, 0, "mail-from", "a@example.org"))
+		heal := s.Split()
+		s.Succeeds(set(s, 0, "mail-from", ""))
+		s.Succeeds(set(s, 1, "smtp", "smtp://mail.invalid"))
+		heal()
+		allHave(s, "map[smtp:smtp://mail.invalid]")
+		s.Refused(http.StatusConflict, "not usable")(s.As(simcluster.Operator, 0).SendTestEmail(s.T.Context(), "a@b.example"))
+	})
+}
+
 func TestCredentialsAreEncryptedAndServeOnlyTheirServerInTheirCluster(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 1, simcluster.LAN, func(s *simcluster.Simulation) {

@@ -49,6 +49,8 @@ type Config struct {
 	From         string
 	Templates    string // a directory whose files override the built-in templates
 	PublicURL    string // the console's public URL; without it, messages have codes but no links
+	// ExpectsServer, if it reports true without a server, keeps mail in the queue and its codes out of the log.
+	ExpectsServer func() bool
 	// Dial connects to the server; nil means over TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
@@ -105,8 +107,14 @@ func (s *Service) PrepareServer(cfg Config) (use func(), err error) {
 	return func() { s.server.Store(next) }, err
 }
 
-// Hold keeps mail in the queue until a server is set. Otherwise its codes would be logged.
-func (s *Service) Hold() { s.server.Store(unusable) }
+// currentServer returns nil if mail is logged.
+func (s *Service) currentServer() *server {
+	server := s.server.Load()
+	if server == nil && s.cfg.ExpectsServer != nil && s.cfg.ExpectsServer() {
+		return unusable
+	}
+	return server
+}
 
 // testTime is how long SendTest waits for the server.
 const testTime = 8 * time.Second
@@ -116,7 +124,7 @@ func (s *Service) SendTest(ctx context.Context, to string) error {
 	if _, err := parseAddress(to); err != nil {
 		return social.InvalidField("to", "must be an address such as ada@example.org")
 	}
-	server := s.server.Load()
+	server := s.currentServer()
 	if server == nil {
 		return social.Errorf(social.Conflict, "this node has no mail server, so it writes emails to its log; set smtp")
 	}
@@ -152,7 +160,7 @@ func (s *Service) SendReset(ctx context.Context, username, address string) error
 // submit queues a task. If mail is only logged, this node handles the task itself.
 func (s *Service) submit(ctx context.Context, t task) error {
 	t.ID, t.At = rand.Text(), s.cfg.Now()
-	if s.server.Load() != nil {
+	if s.currentServer() != nil {
 		return s.enqueue(ctx, t, "")
 	}
 	return s.keep(t)
@@ -260,7 +268,7 @@ func (s *Service) deliver(ctx context.Context, id string, m social.MailMessage) 
 	if err != nil {
 		return errors.Join(errRefused, err)
 	}
-	server := s.server.Load()
+	server := s.currentServer()
 	if server == nil {
 		s.cfg.Log.Warn("logging an email because --smtp is not set", "to", m.To, "subject", subject, "code", m.Code, "text", body)
 		return nil
