@@ -51,7 +51,8 @@ func (n *Node) hasNoAccounts(ctx context.Context) bool {
 
 // problems returns the health problems of the node's services.
 func (n *Node) problems() []apitypes.HealthProblem {
-	all := slices.Concat(n.scheduled.Problems(), n.fileProblems(), n.keeper.Problems(), n.settings.Problems(), n.deps.StartProblems)
+	all := slices.Concat(n.scheduled.Problems(), n.fileProblems(), n.keeper.Problems(), n.settings.Problems())
+	all = append(all, n.deps.StartProblems...)
 	if n.deps.AddressProblem != nil {
 		if what, do := n.deps.AddressProblem(); what != "" {
 			all = append(all, apitypes.HealthProblem{What: what, Do: do, Severity: apitypes.HealthDegraded})

@@ -29,7 +29,7 @@ func TestAStoredSettingStopsNoNodeAndLowersNoProtection(t *testing.T) {
 		{"acme=true", nil, "[acme] false   0"},
 		{"acme=true public-url=nonsense", nil, "[public-url] false   0"},
 		{"acme=true public-url=http://a.example.org", nil, "[acme] false  http://a.example.org 0"},
-		{"acme=true", func(c *config.Config) { c.PublicURL = "http://a.example.org" }, "[acme] false  http://a.example.org 0"},
+		{"acme=true", func(c *config.Config) { c.PublicURL = "http://example.org" }, "[acme] false  http://example.org 0"},
 		{
 			"acme=true public-url=" + site, func(c *config.Config) { c.TLSCert, c.TLSKey = "c", "k" },
 			"[acme] false :1 " + site + " 0",

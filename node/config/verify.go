@@ -126,7 +126,8 @@ func (v *verifier) service() {
 		v.check("dns", checkAddr(c.DNS, true))
 		v.check("dns-name", verifyDomain(c.DNSName))
 	}
-	v.wrong(!isWebAddress(c.PublicURL), "public-url", "%q must be a URL such as https://social.example.org", masked(c.PublicURL))
+	v.wrong(!isWebAddress(c.PublicURL), "public-url",
+		"%q must be a URL such as https://social.example.org", masked(c.PublicURL))
 	v.wrong(!isWebAddress(c.OTLPEndpoint), "otlp-endpoint", "%q must be a URL such as http://127.0.0.1:4318, without a user", masked(c.OTLPEndpoint))
 	_, known := levels[c.LogLevel]
 	v.wrong(!known, "log-level", "%q must be debug, info, warn or error", c.LogLevel)

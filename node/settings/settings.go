@@ -67,7 +67,8 @@ func (w watcher) run(e *Effective) (apply func(), _ *config.SettingError) {
 	}
 	apply, err := w.prepare(e)
 	if err != nil {
-		return nil, &config.SettingError{Name: string(w.part), Where: "--" + string(w.part), Reason: err.Error(), Part: w.part}
+		name := string(w.part)
+		return nil, &config.SettingError{Name: name, Where: "--" + name, Reason: err.Error(), Part: w.part}
 	}
 	return apply, nil
 }
@@ -279,7 +280,7 @@ func (s *Store) change(values map[string]string) error {
 	return s.replace(next)
 }
 
-// check tries some changed settings as a new node would. It ignores other parts, so that each can be repaired by itself.
+// check tries some changed settings as a new node would. It ignores other parts, so each can be repaired alone.
 func (s *Store) check(next config.Stored, changed []string) *config.SettingError {
 	e := s.resolve(config.Default("any"), next)
 	all := slices.Clone(e.wrong)

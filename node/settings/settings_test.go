@@ -162,8 +162,8 @@ func TestCredentialsAreEncryptedAndServeOnlyTheirServerInTheirCluster(t *testing
 			network, cfg := simnet.New(simcluster.LAN), config.Default("unused")
 			cfg.SMTP = c.own
 			store := settings.New(settings.Config{
-				Log:  slog.New(slog.DiscardHandler),
-				Node: cfg.Inherit(saved), Saved: saved, Secrets: secrets.NewKeyring(config.Secret{1}), Transport: network.Join("a", p2p.Addrs{}).Transport(),
+				Node: cfg.Inherit(saved), Saved: saved, Secrets: secrets.NewKeyring(config.Secret{1}),
+				Transport: network.Join("a", p2p.Addrs{}).Transport(), Log: slog.New(slog.DiscardHandler),
 			})
 			s.Succeeds(store.Bind(c.cluster))
 			s.Equal(c.want, store.Current().SMTP+" "+store.Current().SMTPPassword)

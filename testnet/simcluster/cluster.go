@@ -154,8 +154,9 @@ func (c *Cluster) Start(i int) {
 	if c.Configure != nil {
 		c.Configure(&cfg, &deps)
 	}
+	cfg = cfg.Inherit(deps.Settings)
 	var err error
-	n.Node, err = node.Assemble(cfg.Inherit(deps.Settings), deps, slog.New(slog.NewJSONHandler(c.Log, &slog.HandlerOptions{Level: slog.LevelWarn})))
+	n.Node, err = node.Assemble(cfg, deps, slog.New(slog.NewJSONHandler(c.Log, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	if err != nil {
 		c.T.Fatalf("node %d: %v", i, err)
 	}
