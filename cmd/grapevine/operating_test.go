@@ -134,6 +134,8 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 		switch {
 		case strings.HasPrefix(command, "grapevine certificate renew"): // TestCertificateIsRenewedOnRequest has an authority
 			fallthrough
+		case strings.HasPrefix(command, "grapevine config test-email"): // node/outbound/mail has a server
+			fallthrough
 		case strings.Contains(command, "s3://"):
 			if why := whyRejected(newParser(t), strings.TrimPrefix(command, "grapevine ")); why != "" { // there is no bucket
 				t.Errorf("%s: %s", command, why)
