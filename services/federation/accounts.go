@@ -39,19 +39,19 @@ type account struct {
 }
 
 // stored returns a remote account by its id, without fetching.
-func (c community) stored(ctx context.Context, id string) (a account, err error) {
+func (c *scope) stored(ctx context.Context, id string) (a account, err error) {
 	a.User, a.Actor, err = c.users.Remote(ctx, id)
 	return a, err
 }
 
 // storedAt is like stored, for the current account at a URI. If that is unknown, it has only its id and former.
-func (c community) storedAt(ctx context.Context, uri string) (a account, err error) {
+func (c *scope) storedAt(ctx context.Context, uri string) (a account, err error) {
 	a.User, a.Actor, a.former, err = c.users.RemoteAt(ctx, uri)
 	return a, err
 }
 
 // recipient is like stored, but also returns an account that moderators have deleted.
-func (c community) recipient(ctx context.Context, id string) (account, error) {
+func (c *scope) recipient(ctx context.Context, id string) (account, error) {
 	a, err := c.stored(ctx, id)
 	if !errors.Is(err, users.ErrDeleted) {
 		return a, err
@@ -67,7 +67,7 @@ func (c community) recipient(ctx context.Context, id string) (account, error) {
 }
 
 // eachAccount visits the recipients among some ids. If one is missing and not deleted, it goes on, and fails with missing.
-func (c community) eachAccount(ctx context.Context, ids []string, visit func(account)) (incomplete error) {
+func (c *scope) eachAccount(ctx context.Context, ids []string, visit func(account)) (incomplete error) {
 	for some := range slices.Chunk(ids, chunk) {
 		keys := make([]store.Key, len(some))
 		for i, id := range some {
@@ -151,7 +151,7 @@ func (c community) storeAccount(ctx context.Context, o *activitypub.Object) (acc
 	if old.former.HasAny(keysOf(o)) {
 		return account{}, users.ErrDeleted
 	}
-	a, pictures, err := c.accountOf(old.ID, o)
+	a, pictures, err := translator{c.scope}.accountOf(old.ID, o)
 	if err != nil {
 		return a, err
 	}
@@ -173,7 +173,7 @@ func (c community) storeAccount(ctx context.Context, o *activitypub.Object) (acc
 var notInName = regexp.MustCompile(`^[^\pL\pN_]|[^\pL\pN_.~-]`)
 
 // accountOf translates an actor. It also returns the account's pictures.
-func (c community) accountOf(id string, o *activitypub.Object) (a account, pictures []schema.RemoteFile, _ error) {
+func (c translator) accountOf(id string, o *activitypub.Object) (a account, pictures []schema.RemoteFile, _ error) {
 	host := activitypub.Host(o.ID)
 	claimed, _, _ := strings.Cut(strings.TrimPrefix(o.Address, "acct:"), "@")
 	name := cmp.Or(notInName.ReplaceAllString(activitypub.Truncate(cmp.Or(o.Username, claimed), 64), "_"), "_")

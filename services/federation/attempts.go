@@ -141,7 +141,7 @@ func guarded(ctx context.Context, run func(context.Context) error) (err error) {
 }
 
 // postponement returns when to repeat an attempt that is not to count, or the zero time.
-func (c community) postponement(a attempt, failure error) time.Time {
+func (c *scope) postponement(a attempt, failure error) time.Time {
 	if postponed, ok := errors.AsType[notBefore](failure); ok {
 		return postponed.Time
 	}
@@ -154,7 +154,7 @@ func (c community) postponement(a attempt, failure error) time.Time {
 }
 
 // settle records the outcome of an attempt.
-func (c community) settle(ctx context.Context, k store.Key, row crdt.Row, a attempt, failure error) (delivery.Result, error) {
+func (c *scope) settle(ctx context.Context, k store.Key, row crdt.Row, a attempt, failure error) (delivery.Result, error) {
 	result, outcome := delivery.Result{Again: c.postponement(a, failure)}, schema.RemoveAsRead(k, row)
 	again, isRemote := errors.AsType[*social.RetryError](failure)
 	switch {

@@ -55,7 +55,7 @@ func reachOf(d schema.ActivityDelivery) reach {
 }
 
 // admitFor is admit for the recipient of an activity.
-func (c community) admitFor(r reach, uri string) error {
+func (c *scope) admitFor(r reach, uri string) error {
 	err := c.admit(uri)
 	if r == toAll && social.KindOf(err) == social.Forbidden && c.RuleFor(activitypub.Host(uri)).Action == social.DomainSuspend {
 		return nil

@@ -16,7 +16,7 @@ import (
 // The rule for a domain is copied into the rows of its accounts, as their standing. So whatever hides a silenced
 // or suspended member hides them too, and no read needs to know about domains.
 
-func (c community) ruleFor(a account) social.NewDomainRule { return c.RuleFor(a.Domains()...) }
+func (c *scope) ruleFor(a account) social.NewDomainRule { return c.RuleFor(a.Domains()...) }
 
 // checkedAtOnce is the number of accounts that one job checks against the rules.
 const checkedAtOnce = 1000
@@ -51,13 +51,13 @@ func (c community) applyRules(ctx context.Context, after string) error {
 
 // isGraceOver reports whether an account has been suspended with its domain for so long that its content goes.
 // Until then it is only hidden, so that a mistake can be undone.
-func (c community) isGraceOver(a account) bool {
+func (c *scope) isGraceOver(a account) bool {
 	return a.DomainStanding == social.Suspended && c.ruleFor(a).Action == social.DomainSuspend &&
 		c.cfg.Now().Sub(a.DomainSince) >= social.DomainGraceDays*24*time.Hour
 }
 
 // losesFollows reports whether an account's follows of members are to be ended.
-func (c community) losesFollows(a account) bool { return a.Suspended || c.isGraceOver(a) }
+func (c *scope) losesFollows(a account) bool { return a.Suspended || c.isGraceOver(a) }
 
 // purge ends the follows of an account that moderators have suspended, because its server would go on showing it
 // private posts. Once the grace period of a suspended domain is over, its followers, posts, likes and votes go too.

@@ -131,14 +131,10 @@ var ErrOff = social.Errorf(social.NotFound, "this community does not federate")
 // community is the service with the settings that apply to one request or job.
 type community struct {
 	*Service
-	policy.Federation
-	uris
-	rows  store.Rows
-	users *users.Service
-	graph *graph.Service
+	*scope
+	cfg   *Config
 	posts *posts.Service
 
-	abandon     func()    // set by Attempt
 	checksLater bool      // a majority is asked for an Undo after the activity is applied, so one owner will do before
 	fetchUntil  time.Time // set by briefly
 	checksMove  bool      // the accounts that are stored start no further check of a move
@@ -169,7 +165,7 @@ func (s *Service) open(ctx context.Context) (_ community, err error) {
 }
 
 func (s *Service) with(f policy.Federation) community {
-	return community{Service: s, Federation: f, uris: urisOf(f.Domain), rows: s.cfg.Rows, users: s.cfg.Users, graph: s.cfg.Graph, posts: s.cfg.Posts()}
+	return community{Service: s, scope: newScope(&s.cfg, f), cfg: &s.cfg, posts: s.cfg.Posts()}
 }
 
 // On reports whether the community federates, by the settings that are cached for checking posts. Unlike

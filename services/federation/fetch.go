@@ -50,7 +50,7 @@ func statusError(r delivery.Reply) error {
 }
 
 // admit fails unless the community federates with the server of a URL.
-func (c community) admit(uri string) error {
+func (c *scope) admit(uri string) error {
 	switch host := activitypub.Host(uri); {
 	case host == "":
 		return social.Errorf(social.Invalid, "%.100q is not an https URL", uri)

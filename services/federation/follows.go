@@ -12,7 +12,7 @@ import (
 )
 
 // followState reports whether one account follows another, or else since when it asks to.
-func (c community) followState(ctx context.Context, follower, followee string) (follows bool, asked hlc.Timestamp, _ error) {
+func (c *scope) followState(ctx context.Context, follower, followee string) (follows bool, asked hlc.Timestamp, _ error) {
 	for range 2 { // one may become the other between two reads
 		rows, err := c.rows.GetMany(consistency.Everyone(ctx), []store.Key{schema.Following(follower, followee), schema.Applied(follower, followee)})
 		if err != nil {
@@ -43,7 +43,7 @@ func (c community) answerFollow(ctx context.Context, j job, a attempt) error {
 		return c.answer(ctx, follower, follow, a.created, false)
 	}
 	key := received{Type: "Follow", Target: member}.LatestKey(follower.ID)
-	follow, at, err := c.received(ctx, key)
+	follow, at, err := c.readReceived(consistency.Majority(ctx), key)
 	if err != nil || at == 0 {
 		return err
 	}

@@ -33,7 +33,7 @@ func (r Reader) Publish(ctx context.Context, d Document) (_ Document, err error)
 	return d, err
 }
 
-func (c community) outward(ctx context.Context, document []byte) ([]byte, error) {
+func (c *scope) outward(ctx context.Context, document []byte) ([]byte, error) {
 	if !c.Foreign.Exists() {
 		return document, nil
 	}
@@ -41,7 +41,7 @@ func (c community) outward(ctx context.Context, document []byte) ([]byte, error)
 }
 
 // published is outward for URIs.
-func (c community) published(ctx context.Context, uris ...string) ([]string, error) {
+func (c *scope) published(ctx context.Context, uris ...string) ([]string, error) {
 	if !c.Foreign.Exists() {
 		return uris, nil
 	}
@@ -49,7 +49,7 @@ func (c community) published(ctx context.Context, uris ...string) ([]string, err
 }
 
 // inward replaces the URIs in a document of another server with our own.
-func (c community) inward(ctx context.Context, o *activitypub.Object) (err error) {
+func (c *scope) inward(ctx context.Context, o *activitypub.Object) (err error) {
 	if c.Foreign.Exists() {
 		o.EachURI(func(uri *string) {
 			if err == nil {
@@ -61,17 +61,16 @@ func (c community) inward(ctx context.Context, o *activitypub.Object) (err error
 }
 
 // handleDomain returns the domain in the addresses of members.
-func (c community) handleDomain() string { return cmp.Or(c.Foreign.HandleDomain, c.Domain) }
+func (c *scope) handleDomain() string { return cmp.Or(c.Foreign.HandleDomain, c.Domain) }
 
 // Translator turns what another program has stored of other servers into our accounts and posts, as if it had
 // just arrived. It reads and fetches nothing.
-type Translator struct{ c community }
+type Translator struct{ c translator }
 
 // NewTranslator returns the translator for the community at a domain.
 func NewTranslator(domain string, now time.Time) Translator {
-	return Translator{community{
-		Service: &Service{cfg: Config{Now: func() time.Time { return now }}}, uris: urisOf(domain), Federation: policy.Federation{Mode: social.FederationOpen, Domain: domain},
-	}}
+	cfg := &Config{Now: func() time.Time { return now }}
+	return Translator{translator{newScope(cfg, policy.Federation{Mode: social.FederationOpen, Domain: domain})}}
 }
 
 // Account translates an actor. It also returns the account's pictures.

@@ -18,7 +18,7 @@ import (
 type job = schema.FederationJob
 
 // queue adds a job.
-func (c community) queue(ctx context.Context, j job) error { return c.write(ctx, j.Put()) }
+func (c *scope) queue(ctx context.Context, j job) error { return c.write(ctx, j.Put()) }
 
 // Kinds returns what the dispatcher of outbound deliveries runs: the jobs of remote accounts, those of
 // members, and deliveries to inboxes. None can delay another.

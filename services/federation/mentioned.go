@@ -91,8 +91,8 @@ func (m *mentions) add(own uris, u social.User, t activitypub.Tag) {
 }
 
 // isMemberLink reports whether a URL has the form of a member's URI or page.
-func (c community) isMemberLink(uri string) bool {
-	return c.memberOf(uri) != "" || strings.HasPrefix(uri, c.base+"/@")
+func (u uris) isMemberLink(uri string) bool {
+	return u.memberOf(uri) != "" || strings.HasPrefix(uri, u.base+"/@")
 }
 
 // mentioned returns the member or the remote account with a URI.

@@ -29,8 +29,8 @@ func (c community) since(ctx context.Context, k store.Key) (hlc.Timestamp, error
 // relationTo returns a member's activity whose object is a remote account or its post. Its URI has the
 // timestamp, because other servers drop an activity that they have seen before. Milliseconds would not do:
 // they stand still after a clock is set back.
-func (c community) relationTo(j job, kind string, at hlc.Timestamp, object, account string) doc {
-	return c.activity(kind, j.Actor, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(j.Actor), pathOf(kind), j.Subject, at), object, account)
+func (u uris) relationTo(j job, kind string, at hlc.Timestamp, object, account string) doc {
+	return u.activity(kind, j.Actor, fmt.Sprintf("%s/%s/%s/%d", u.actorURI(j.Actor), pathOf(kind), j.Subject, at), object, account)
 }
 
 func (c community) sendLike(ctx context.Context, j job) error {

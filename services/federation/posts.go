@@ -72,7 +72,7 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 	}
 	r.ReplyTo, r.ReplyToAuthor, r.Quote = parent.ID, parent.Author, quoted.ID
 	r.MissingParent, r.Group = parentErr != nil, groupIn(o, author, parent, mentions)
-	c.translate(&r, o, author, mentions, c.quoteLinks(ctx, o, quoted))
+	translator{c.scope}.translate(&r, o, author, mentions, c.quoteLinks(ctx, o, quoted))
 	if !how.approved {
 		if err := c.vet(ctx, o, author, r.Shown(), quoted); err != nil {
 			if stored, unknown := c.posts.ByURI(ctx, o.ID); unknown == nil && isRefusal(err) {

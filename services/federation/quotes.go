@@ -102,7 +102,7 @@ func (in inbound) answerRequest(ctx context.Context, prefix string, refersTo fun
 		return err
 	}
 	kind := decision(err == nil && refersTo(p) == target.ID && p.Author == in.actor.ID)
-	answer := in.community.activity(kind, target.Author, fmt.Sprintf("%s/%s/%s", in.postURI(target.ID), pathOf(kind), social.RemoteID(in.activity.Instrument.ID)), doc{
+	answer := in.uris.activity(kind, target.Author, fmt.Sprintf("%s/%s/%s", in.postURI(target.ID), pathOf(kind), social.RemoteID(in.activity.Instrument.ID)), doc{
 		"id": in.activity.ID, "type": in.activity.Type, "actor": in.actor.Origin.URI, "object": in.object.ID, "instrument": in.activity.Instrument.ID,
 	}, in.actor.Origin.URI)
 	if kind == "Accept" {

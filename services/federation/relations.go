@@ -33,12 +33,8 @@ type received = schema.ReceivedActivity
 
 func undoKey(actor, activity string) store.Key { return schema.Received(actor, "Undo "+activity) }
 
-// received reads such a row from a majority, so that the sides of a split do not decide differently. at is
-// zero if there is none.
-func (c community) received(ctx context.Context, k store.Key) (r received, at hlc.Timestamp, err error) {
-	if !c.checksLater {
-		ctx = consistency.Majority(ctx)
-	}
+// readReceived reads such a row. at is zero if there is none.
+func (c *scope) readReceived(ctx context.Context, k store.Key) (r received, at hlc.Timestamp, err error) {
 	row, err := c.rows.Get(ctx, k)
 	if errors.Is(err, store.ErrNotFound) {
 		return r, at, nil
@@ -47,6 +43,14 @@ func (c community) received(ctx context.Context, k store.Key) (r received, at hl
 	}
 	r, err = schema.DecodeDocument[received](row)
 	return r, row.Time(), err
+}
+
+// received is readReceived from a majority, so that the sides of a split do not decide differently.
+func (in inbound) received(ctx context.Context, k store.Key) (received, hlc.Timestamp, error) {
+	if !in.checksLater {
+		ctx = consistency.Majority(ctx)
+	}
+	return in.readReceived(ctx, k)
 }
 
 // constantID matches the IDs that follow from an activity's actor and object alone: of a Follow on Misskey and its

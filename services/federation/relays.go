@@ -235,7 +235,7 @@ func deliveryTo(r relay, topic string, d schema.ActivityDelivery) store.Mutation
 
 // acceptedRelays returns the matching relays that have accepted. One that is cached as pending may just have, so
 // then they are read.
-func (c community) acceptedRelays(ctx context.Context, matches func(relay) bool) (_ []relay, err error) {
+func (c *scope) acceptedRelays(ctx context.Context, matches func(relay) bool) (_ []relay, err error) {
 	all := c.Federation.Relays()
 	if slices.ContainsFunc(all, func(r relay) bool { return r.State == social.RelayPending && matches(r) }) {
 		all, err = c.cfg.Rules.Relays(ctx)

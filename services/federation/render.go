@@ -43,8 +43,8 @@ func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.
 func pathOf(kind string) string { return strings.ToLower(kind) + "s" }
 
 // activity returns an activity of a member.
-func (c community) activity(kind, actor, id string, object any, to ...string) doc {
-	a := doc{"id": id, "type": kind, "actor": c.actorURI(actor), "object": object}
+func (u uris) activity(kind, actor, id string, object any, to ...string) doc {
+	a := doc{"id": id, "type": kind, "actor": u.actorURI(actor), "object": object}
 	if len(to) > 0 {
 		a["to"] = to
 	}
@@ -52,11 +52,11 @@ func (c community) activity(kind, actor, id string, object any, to ...string) do
 }
 
 // html renders texts whose mentions are among some accounts.
-func (c community) html(accounts []social.User) text.HTML {
-	return text.HTML{TagURL: c.tagURL, ProfileURL: func(e text.Entity) string {
-		if i := slices.IndexFunc(accounts, func(u social.User) bool { return u.ID == e.User && u.Origin != nil }); i >= 0 {
+func (u uris) html(accounts []social.User) text.HTML {
+	return text.HTML{TagURL: u.tagURL, ProfileURL: func(e text.Entity) string {
+		if i := slices.IndexFunc(accounts, func(a social.User) bool { return a.ID == e.User && a.Origin != nil }); i >= 0 {
 			return accounts[i].Origin.URL
 		}
-		return c.profileURL(e.Username)
+		return u.profileURL(e.Username)
 	}}
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // address returns the audience of a post or repost by a member, given the accounts that it is for.
-func (c community) address(p social.Post, accounts []string) (to, cc []string) {
-	followers := c.followersURI(p.Author)
+func (u uris) address(p social.Post, accounts []string) (to, cc []string) {
+	followers := u.followersURI(p.Author)
 	switch p.Visibility {
 	case social.Public:
 		return []string{activitypub.Public}, append([]string{followers}, accounts...)

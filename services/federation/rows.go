@@ -15,16 +15,16 @@ import (
 // chunk is the number of rows that are read or written at once.
 const chunk = 500
 
-func (c community) write(ctx context.Context, ms ...store.Mutation) error {
+func (c *scope) write(ctx context.Context, ms ...store.Mutation) error {
 	return c.commit(ctx, store.Write{Mutations: ms})
 }
 
 // writeSerially is write for rows that are then read from the partition's leader alone.
-func (c community) writeSerially(ctx context.Context, ms ...store.Mutation) error {
+func (c *scope) writeSerially(ctx context.Context, ms ...store.Mutation) error {
 	return c.commit(ctx, store.Write{Mutations: ms, Serial: true})
 }
 
-func (c community) commit(ctx context.Context, w store.Write) error {
+func (c *scope) commit(ctx context.Context, w store.Write) error {
 	if _, err := c.rows.Write(ctx, w); err != nil {
 		return fmt.Errorf("write %s: %w", schema.KindOf(w.Mutations[0].Key.Family).Name, err)
 	}
@@ -32,7 +32,7 @@ func (c community) commit(ctx context.Context, w store.Write) error {
 }
 
 // writeAll makes writes in any slots, and returns the first error.
-func (c community) writeAll(ctx context.Context, writes []store.Write) (err error) {
+func (c *scope) writeAll(ctx context.Context, writes []store.Write) (err error) {
 	if len(writes) == 0 {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (c community) writeAll(ctx context.Context, writes []store.Write) (err erro
 }
 
 // pages visits all rows of a range, as many at a time as its limit.
-func (c community) pages(ctx context.Context, r store.Range, visit func([]store.Entry) error) error {
+func (c *scope) pages(ctx context.Context, r store.Range, visit func([]store.Entry) error) error {
 	for {
 		page, err := c.rows.Scan(ctx, r)
 		if err != nil {
@@ -99,7 +99,7 @@ func actorIn(e store.Entry) string {
 
 // cached returns a context for reads from caches while all nodes are reachable, and otherwise ctx. Whatever takes access
 // away waits for the caches, but they may lack what has just been added.
-func (c community) cached(ctx context.Context) context.Context {
+func (c *scope) cached(ctx context.Context) context.Context {
 	if c.cfg.Steady() {
 		return consistency.Brief(ctx)
 	}

@@ -33,7 +33,7 @@ type server struct {
 	schema.Health
 }
 
-func (c community) server(ctx context.Context, host string) (server, error) {
+func (c *scope) server(ctx context.Context, host string) (server, error) {
 	rows, err := c.rows.GetMany(ctx, []store.Key{schema.Server(host)})
 	if err != nil {
 		return server{}, fmt.Errorf("read the server %s: %w", host, err)

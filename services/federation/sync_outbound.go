@@ -27,7 +27,8 @@ type followerIndex struct {
 func (x followerIndex) size() int { return 200 * len(x.ids) }
 
 func (s *Service) readRemoteFollowers(ctx context.Context, member string) (ids []string, _ error) {
-	err := community{rows: s.cfg.Rows}.pages(ctx, schema.RemoteAccounts(schema.FamilyFollower, member, "", chunk), func(page []store.Entry) error {
+	c, followers := scope{rows: s.cfg.Rows}, schema.RemoteAccounts(schema.FamilyFollower, member, "", chunk)
+	err := c.pages(ctx, followers, func(page []store.Entry) error {
 		ids = append(ids, schema.Others(page)...)
 		return nil
 	})

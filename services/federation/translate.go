@@ -21,8 +21,11 @@ const (
 	maxEditAhead = 24 * time.Hour
 )
 
+// translator turns the actors and posts of other servers into our accounts and posts. It reads and fetches nothing.
+type translator struct{ *scope }
+
 // translate sets the content of a post. quoteLinks are the URLs of the post that it quotes, if that is known.
-func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author account, m mentions, quoteLinks []string) {
+func (c translator) translate(r *posts.RemotePost, o *activitypub.Object, author account, m mentions, quoteLinks []string) {
 	if !o.Is("Page") && c.admit(o.URL) != nil { // it must not pass for one of our pages
 		o.URL = ""
 	}
@@ -113,7 +116,7 @@ func whenAndWhere(o *activitypub.Object) string {
 }
 
 // profileText returns a part of an actor's profile as a text of about limit bytes at most, and as markup.
-func (c community) profileText(o *activitypub.Object, source string, isField bool, limit int) (s, markup string) {
+func (c translator) profileText(o *activitypub.Object, source string, isField bool, limit int) (s, markup string) {
 	w := activitypub.Writer{Links: new(c.html(nil))}
 	w.Add(activitypub.Read(source, activitypub.TextOptions{Tags: o.Tags, Undeclared: true, Base: originOf(o).URL, Inline: isField}), limit)
 	s, markup, _ = w.Result()
@@ -121,7 +124,7 @@ func (c community) profileText(o *activitypub.Object, source string, isField boo
 }
 
 // describe sets the bio and the profile fields of an account.
-func (c community) describe(u *social.User, o *activitypub.Object) {
+func (c translator) describe(u *social.User, o *activitypub.Object) {
 	u.Bio, u.BioHTML = c.profileText(o, o.Summary, false, maxBio)
 	var fields []social.ProfileField
 	var markups []string

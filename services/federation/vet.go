@@ -49,7 +49,7 @@ func addressesMember(p social.Post) bool {
 func isMember(id string) bool { return id != "" && !social.IsRemote(id) }
 
 // isFollowed reports whether a member follows a remote account.
-func (c community) isFollowed(ctx context.Context, id string) (bool, error) {
+func (c *scope) isFollowed(ctx context.Context, id string) (bool, error) {
 	n, err := c.rows.Count(ctx, schema.Of(schema.FamilyFollower, id, "", false, 1))
 	if err != nil {
 		return false, fmt.Errorf("read the followers of %s: %w", id, err)
