@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"grapevine/services/accounts/users"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/consistency"
@@ -99,8 +101,38 @@ func isUnknown(err error) bool {
 	return social.KindOf(err) == social.NotFound && !errors.Is(err, users.ErrDeleted)
 }
 
+// remoteAccounts finds, fetches and stores the accounts of other servers.
+type remoteAccounts struct {
+	*scope
+	fetcher   fetcher
+	refresher *refresher
+	lookups   *semaphore.Weighted // members' requests that wait for another server
+	recent    *recent             // the servers and the changes of keys that were noted lately
+
+	checksMove    bool // the accounts that are stored start no further check of a move
+	fetchesTotals bool // the caller fetches the numbers of the accounts that are stored
+}
+
+// maxLookups is the maximum number of members' requests to a node that wait for other servers.
+const maxLookups = 256
+
+func newRemoteAccounts(f fetcher, r *refresher) remoteAccounts {
+	return remoteAccounts{fetcher: f, refresher: r, lookups: semaphore.NewWeighted(maxLookups), recent: new(recent)}
+}
+
+func (c remoteAccounts) within(s *scope) remoteAccounts {
+	c.scope, c.fetcher = s, c.fetcher.within(s)
+	return c
+}
+
+// briefly limits the wait for other servers, as fetcher.briefly does.
+func (c remoteAccounts) briefly(ctx context.Context, wait time.Duration) remoteAccounts {
+	c.fetcher = c.fetcher.briefly(ctx, wait)
+	return c
+}
+
 // account returns the remote account with a URI, and fetches it unless it is stored.
-func (c community) account(ctx context.Context, uri string) (account, error) {
+func (c remoteAccounts) account(ctx context.Context, uri string) (account, error) {
 	if err := c.admit(uri); err != nil {
 		return account{}, err
 	}
@@ -110,8 +142,8 @@ func (c community) account(ctx context.Context, uri string) (account, error) {
 	return c.fetchAccount(ctx, uri)
 }
 
-func (c community) fetchAccount(ctx context.Context, uri string) (account, error) {
-	o, err := c.fetch(ctx, uri)
+func (c remoteAccounts) fetchAccount(ctx context.Context, uri string) (account, error) {
+	o, err := c.fetcher.fetch(ctx, uri)
 	if err != nil {
 		return account{}, err
 	}
@@ -120,8 +152,8 @@ func (c community) fetchAccount(ctx context.Context, uri string) (account, error
 
 // refreshAccount fetches a stored account again, and deletes it if its server says that it is gone. If that fails,
 // or the account has lost its address, it asks where the address leads now.
-func (c community) refreshAccount(ctx context.Context, a account) error {
-	o, err := c.fetch(ctx, a.Origin.URI)
+func (c remoteAccounts) refreshAccount(ctx context.Context, a account) error {
+	o, err := c.fetcher.fetch(ctx, a.Origin.URI)
 	switch {
 	case errors.Is(err, errGone):
 		err = c.users.DeleteRemote(ctx, a.User, nil)
@@ -131,7 +163,7 @@ func (c community) refreshAccount(ctx context.Context, a account) error {
 			return err
 		}
 	}
-	f, unknown := c.finger(ctx, a.Username)
+	f, unknown := c.fetcher.finger(ctx, a.Username)
 	switch {
 	case errors.Is(err, errMissing) && errors.Is(unknown, errGone):
 		return c.users.DeleteRemote(ctx, a.User, nil)
@@ -143,7 +175,7 @@ func (c community) refreshAccount(ctx context.Context, a account) error {
 }
 
 // storeAccount stores an actor that came from its own server. Its numbers are fetched in the background.
-func (c community) storeAccount(ctx context.Context, o *activitypub.Object) (account, error) {
+func (c remoteAccounts) storeAccount(ctx context.Context, o *activitypub.Object) (account, error) {
 	old, err := c.storedAt(ctx, o.ID)
 	if err != nil && !isUnknown(err) {
 		return account{}, err
@@ -165,7 +197,7 @@ func (c community) storeAccount(ctx context.Context, o *activitypub.Object) (acc
 	}
 	c.noteServer(ctx, a, false)
 	if !c.fetchesTotals {
-		c.refreshTotals(a.User)
+		c.refresher.refreshTotals(a.User)
 	}
 	return a, errors.Join(c.noteKeys(ctx, old, a), c.noteMove(ctx, a, o.MovedTo))
 }

@@ -122,7 +122,7 @@ func (in inbound) passedOn(ctx context.Context) error {
 // updateActor applies a change of the actor's profile, unless it is known to be outdated.
 func (in inbound) updateActor(ctx context.Context) error {
 	if !in.object.IsActor() {
-		return in.refreshAccount(ctx, in.actor)
+		return in.accounts.refreshAccount(ctx, in.actor)
 	}
 	if in.object.Updated.IsZero() {
 		in.object.Updated = in.activity.Published
@@ -131,7 +131,7 @@ func (in inbound) updateActor(ctx context.Context) error {
 		return nil
 	}
 	return in.once(ctx, func() (received, error) {
-		_, err := in.storeAccount(ctx, in.object)
+		_, err := in.accounts.storeAccount(ctx, in.object)
 		return received{}, err
 	})
 }

@@ -19,7 +19,7 @@ const fingerTimeout = 2 * time.Second
 
 // finger asks the server of an address for its actor. The address may have capitals, as may the one that it
 // returns. That is the same unless the server names another.
-func (c community) finger(ctx context.Context, address string) (activitypub.Finger, error) {
+func (c fetcher) finger(ctx context.Context, address string) (activitypub.Finger, error) {
 	_, host, _ := strings.Cut(address, "@")
 	ask := func(address string) (activitypub.Finger, error) {
 		return c.fingerAt(ctx, "https://"+host+"/.well-known/webfinger?resource="+url.QueryEscape("acct:"+address), address)
@@ -41,7 +41,7 @@ func (c community) finger(ctx context.Context, address string) (activitypub.Fing
 	return f, err
 }
 
-func (c community) fingerAt(ctx context.Context, target, address string) (activitypub.Finger, error) {
+func (c fetcher) fingerAt(ctx context.Context, target, address string) (activitypub.Finger, error) {
 	d, err := c.read(ctx, "", target, "application/jrd+json, application/json")
 	if err != nil {
 		return activitypub.Finger{}, err
@@ -65,13 +65,13 @@ func sameAddress(a, b string) bool {
 
 // discover asks for the account at an address, whatever is stored. As in Mastodon, a server may refer to
 // one other address.
-func (c community) discover(ctx context.Context, address string) (account, error) {
-	f, err := c.finger(ctx, address)
+func (c remoteAccounts) discover(ctx context.Context, address string) (account, error) {
+	f, err := c.fetcher.finger(ctx, address)
 	if err != nil {
 		return account{}, err
 	}
 	if f.Address != address {
-		if other, err := c.finger(ctx, f.Address); err == nil && other.Address == f.Address {
+		if other, err := c.fetcher.finger(ctx, f.Address); err == nil && other.Address == f.Address {
 			f = other
 		}
 	}
@@ -85,7 +85,7 @@ func (c community) discover(ctx context.Context, address string) (account, error
 }
 
 // holds reports whether an address leads to a stored account here.
-func (c community) holds(ctx context.Context, a account, address string) bool {
+func (c remoteAccounts) holds(ctx context.Context, a account, address string) bool {
 	u, err := c.users.Find(ctx, "@"+address)
 	return sameAddress(a.Username, address) && (err != nil || u.ID == a.ID)
 }
@@ -93,7 +93,7 @@ func (c community) holds(ctx context.Context, a account, address string) bool {
 // addressOf returns the address of an actor, given the one that it has on its own host, and the stored one, if any.
 // The actor or its host may name an address on another domain, whose WebFinger must then confirm it. If WebFinger gives
 // the address to another actor, this one's name gets a suffix.
-func (c community) addressOf(ctx context.Context, o *activitypub.Object, onHost, stored string) string {
+func (c remoteAccounts) addressOf(ctx context.Context, o *activitypub.Object, onHost, stored string) string {
 	ctx, cancel := context.WithTimeout(ctx, fingerTimeout)
 	defer cancel()
 	if claimed, ok := text.SpelledAddress(o.Address); ok && !sameAddress(claimed, onHost) {
@@ -122,20 +122,20 @@ func (c community) addressOf(ctx context.Context, o *activitypub.Object, onHost,
 
 // confirmAddress returns the address that WebFinger confirms for an actor that claims one, or "". isTaken is set
 // if it gives the claimed one to another actor. err is that of the last request.
-func (c community) confirmAddress(ctx context.Context, o *activitypub.Object, claimed string) (address string, isTaken bool, _ error) {
-	f, err := c.finger(ctx, claimed)
+func (c remoteAccounts) confirmAddress(ctx context.Context, o *activitypub.Object, claimed string) (address string, isTaken bool, _ error) {
+	f, err := c.fetcher.finger(ctx, claimed)
 	if err != nil {
 		return "", false, err
 	}
 	if f.Actor != o.ID {
-		if holder, err := c.fetch(ctx, f.Actor); err != nil || holder.ID != o.ID { // it may have several URLs
+		if holder, err := c.fetcher.fetch(ctx, f.Actor); err != nil || holder.ID != o.ID { // it may have several URLs
 			return "", true, nil
 		}
 	}
 	if f.Address == claimed {
 		return claimed, false, nil
 	}
-	other, err := c.finger(ctx, f.Address)
+	other, err := c.fetcher.finger(ctx, f.Address)
 	if err == nil && other.Actor == f.Actor {
 		return f.Address, false, nil
 	}

@@ -36,7 +36,7 @@ func digestOfKeys(keys map[string]string) string {
 }
 
 // successorFor returns the account that has replaced the deleted one of a job, if the job's activity was signed by it.
-func (c community) successorFor(ctx context.Context, j job) (account, error) {
+func (c remoteAccounts) successorFor(ctx context.Context, j job) (account, error) {
 	activity, _ := schema.DecodeDocumentValue[activitypub.Object](j.Activity)
 	if activity.SignerKeys == "" || !schema.IsAccountAt(j.Actor, activity.Actor) {
 		return account{}, users.ErrDeleted
@@ -62,7 +62,7 @@ func (in inbound) removeActor(ctx context.Context) error {
 
 // noteKeys has the members' follows sent again if an account has none of its old keys. Its server may have lost
 // its data, and the follows with it.
-func (c community) noteKeys(ctx context.Context, old, now account) error {
+func (c remoteAccounts) noteKeys(ctx context.Context, old, now account) error {
 	if len(old.Keys) == 0 || len(now.Keys) == 0 || (schema.Former{Keys: old.Keys}).HasAny(now.Keys) {
 		return nil
 	}
@@ -102,9 +102,9 @@ func (c community) followInbox(ctx context.Context, d schema.ActivityDelivery, f
 		return failure
 	case a.Inbox != d.Inbox:
 	case !isRefusal(failure): // the delivery is retried, so it need not wait
-		c.refresh(profileOf(a.User), inboxRefresh)
-	case c.mayRefresh(profileOf(a.User), refusalRefresh):
-		_ = c.briefly(ctx, referenceTimeout).refreshAccount(ctx, a) // the inbox stays the same then
+		c.refresher.refresh(profileOf(a.User), inboxRefresh)
+	case c.refresher.mayRefresh(profileOf(a.User), refusalRefresh):
+		_ = c.accounts.briefly(ctx, referenceTimeout).refreshAccount(ctx, a) // the inbox stays the same then
 	}
 	behind := map[string][]string{}
 	if c.eachAccount(ctx, d.For, func(a account) { behind[a.Inbox] = append(behind[a.Inbox], a.ID) }) != nil {

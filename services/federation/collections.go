@@ -17,7 +17,7 @@ const (
 
 // items visits up to limit items of a collection, which is a reference or embedded. Its pages must be on
 // the server of origin.
-func (c community) items(ctx context.Context, collection *activitypub.Object, origin string, limit int, visit func(*activitypub.Object) error) (err error) {
+func (c fetcher) items(ctx context.Context, collection *activitypub.Object, origin string, limit int, visit func(*activitypub.Object) error) (err error) {
 	page := collection
 	for fetched := 0; page != nil && limit > 0; {
 		if page.Type == "" && len(page.Items) == 0 {
@@ -50,7 +50,7 @@ func (c community) fetchOutbox(ctx context.Context, a account) error {
 	// own returns the account's post in an item of one of its collections.
 	own := func(ctx context.Context, item *activitypub.Object) (p social.Post, err error) {
 		if item.Type == "" && activitypub.SameOrigin(item.ID, a.Origin.URI) {
-			if item, err = c.fetch(ctx, item.ID); err != nil {
+			if item, err = c.fetcher.fetch(ctx, item.ID); err != nil {
 				return p, err
 			}
 		}
@@ -65,7 +65,7 @@ func (c community) fetchOutbox(ctx context.Context, a account) error {
 	}
 	return withinJob(ctx, func(ctx context.Context) error {
 		var featured []string
-		err := c.items(ctx, &activitypub.Object{ID: a.Featured}, a.Origin.URI, social.MaxPins, func(item *activitypub.Object) error {
+		err := c.fetcher.items(ctx, &activitypub.Object{ID: a.Featured}, a.Origin.URI, social.MaxPins, func(item *activitypub.Object) error {
 			p, err := own(ctx, item)
 			featured = append(featured, p.ID)
 			return unlessRefused(err)
@@ -73,7 +73,7 @@ func (c community) fetchOutbox(ctx context.Context, a account) error {
 		if err == nil && a.Featured != "" {
 			err = c.setPins(ctx, a.ID, featured)
 		}
-		return errors.Join(unlessRefused(err), unlessRefused(c.items(ctx, &activitypub.Object{ID: a.Outbox}, a.Origin.URI, maxBackfill, func(item *activitypub.Object) error {
+		return errors.Join(unlessRefused(err), unlessRefused(c.fetcher.items(ctx, &activitypub.Object{ID: a.Outbox}, a.Origin.URI, maxBackfill, func(item *activitypub.Object) error {
 			_, err := own(ctx, item)
 			return skipped(err)
 		})))

@@ -55,7 +55,7 @@ func (c community) deliverOnce(ctx context.Context, host string, d schema.Activi
 		body, err = c.outward(ctx, body)
 	}
 	if err == nil && d.Relay != "" && d.Actor != social.Operators {
-		body, err = c.signDocument(ctx, d.Actor, body)
+		body, err = c.fetcher.signDocument(ctx, d.Actor, body)
 	}
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (c community) checkReader(ctx context.Context, p social.Post, reader string
 func (c community) postTo(ctx context.Context, d schema.ActivityDelivery, body []byte, headers []activitypub.Header) (date time.Time, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, delivery.Timeout)
 	defer cancel()
-	response, err := c.request(ctx, d.Actor, d.Inbox, activitypub.MediaType, body, headers...)
+	response, err := c.fetcher.request(ctx, d.Actor, d.Inbox, activitypub.MediaType, body, headers...)
 	if err != nil {
 		return date, err
 	}

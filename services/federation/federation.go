@@ -6,12 +6,10 @@ package federation
 import (
 	"context"
 	"log/slog"
-	"runtime"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
-	"golang.org/x/sync/semaphore"
 
 	"grapevine/services/accounts/graph"
 	"grapevine/services/accounts/users"
@@ -69,11 +67,14 @@ type Moderation interface {
 
 // Service is one node's part in federation. It is safe for concurrent use.
 type Service struct {
-	cfg  Config
-	keys *keyring
+	cfg       Config
+	keys      *keyring
+	paused    *recent // hosts that have asked for a pause
+	refresher *refresher
+	fetcher   fetcher
+	accounts  remoteAccounts
 
 	admission   *admission
-	signing     *semaphore.Weighted // so that members' requests never queue behind many signatures
 	rendered    memo.Table[rendered]
 	fetchedKeys memo.Table[fetchedKey]
 	keyFetches  flights // by the key's ID
@@ -81,20 +82,13 @@ type Service struct {
 	remoteFollowers *memo.Memo[[]string]
 	followerIndexes memo.Table[followerIndex]
 
-	lookups  *semaphore.Weighted // members' requests that wait for another server
-	resolves *ratelimit.Limiter  // of members' lookups
-	fetches  flights             // by URL
-	recent   recent              // what was fetched or queued lately
-	paused   recent              // hosts that have asked for a pause
+	resolves *ratelimit.Limiter // of members' lookups
+	recent   recent             // what was fetched or queued lately
 
-	refresher refresher
-	turns     [1024]chan struct{} // locks for Attempt, by slot
+	turns [1024]chan struct{} // locks for Attempt, by slot
 
 	received, delivered *prometheus.CounterVec
 }
-
-// maxLookups is the maximum number of members' requests to a node that wait for other servers.
-const maxLookups = 256
 
 // New returns the service.
 func New(cfg Config) *Service {
@@ -105,16 +99,17 @@ func New(cfg Config) *Service {
 		return promauto.With(cfg.Metrics).NewCounterVec(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "federation", Name: name, Help: help}, []string{"outcome"})
 	}
 	s := &Service{
-		cfg: cfg, keys: newKeyring(cfg), lookups: semaphore.NewWeighted(maxLookups), resolves: ratelimit.New(300, time.Second, "too many lookups on other servers"),
-		admission: newAdmission(cfg.MaxInbox), signing: semaphore.NewWeighted(int64(runtime.GOMAXPROCS(0))),
-		rendered: memo.NewTable(cfg.Cache, "activitypub_documents", rendered.size), fetchedKeys: memo.NewTable(cfg.Cache, "fetched_keys", fetchedKey.size),
+		cfg: cfg, keys: newKeyring(cfg), paused: new(recent), resolves: ratelimit.New(300, time.Second, "too many lookups on other servers"),
+		admission: newAdmission(cfg.MaxInbox),
+		rendered:  memo.NewTable(cfg.Cache, "activitypub_documents", rendered.size), fetchedKeys: memo.NewTable(cfg.Cache, "fetched_keys", fetchedKey.size),
 		received:  counter("inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
 		delivered: counter("delivery_attempts_total", "Attempts to deliver an activity, by outcome: delivered, retried or dropped."),
 	}
 	for i := range s.turns {
 		s.turns[i] = make(chan struct{}, 1)
 	}
-	s.refresher = newRefresher()
+	s.refresher, s.fetcher = newRefresher(cfg.Now, s.paused), newFetcher(s.keys)
+	s.accounts = newRemoteAccounts(s.fetcher, s.refresher)
 	s.followerIndexes = memo.NewTable(cfg.Cache, "follower_hosts", followerIndex.size)
 	s.remoteFollowers = memo.New(cfg.Cache, memo.Func[[]string]{
 		Name: "remote_followers", Compute: memo.Each(s.readRemoteFollowers), Size: func(ids []string) int { return 48 * len(ids) },
@@ -132,14 +127,12 @@ var ErrOff = social.Errorf(social.NotFound, "this community does not federate")
 type community struct {
 	*Service
 	*scope
-	cfg   *Config
-	posts *posts.Service
+	cfg      *Config
+	posts    *posts.Service
+	fetcher  fetcher
+	accounts remoteAccounts
 
-	checksLater bool      // a majority is asked for an Undo after the activity is applied, so one owner will do before
-	fetchUntil  time.Time // set by briefly
-	checksMove  bool      // the accounts that are stored start no further check of a move
-
-	fetchesTotals bool // the caller fetches the numbers of the accounts that are stored
+	checksLater bool // a majority is asked for an Undo after the activity is applied, so one owner will do before
 }
 
 // confirmTimeout limits the read that confirms that federation is off.
@@ -165,7 +158,10 @@ func (s *Service) open(ctx context.Context) (_ community, err error) {
 }
 
 func (s *Service) with(f policy.Federation) community {
-	return community{Service: s, scope: newScope(&s.cfg, f), cfg: &s.cfg, posts: s.cfg.Posts()}
+	c := newScope(&s.cfg, f)
+	return community{
+		Service: s, scope: c, cfg: &s.cfg, posts: s.cfg.Posts(), fetcher: s.fetcher.within(c), accounts: s.accounts.within(c),
+	}
 }
 
 // On reports whether the community federates, by the settings that are cached for checking posts. Unlike
@@ -214,4 +210,11 @@ func unlessRefused(err error) error {
 		return nil
 	}
 	return err
+}
+
+// briefly limits the wait for other servers, as fetcher.briefly does.
+func (c community) briefly(ctx context.Context, wait time.Duration) community {
+	c.fetcher = c.fetcher.briefly(ctx, wait)
+	c.accounts.fetcher = c.fetcher
+	return c
 }

@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/delivery"
@@ -62,8 +65,29 @@ func (c *scope) admit(uri string) error {
 	return nil
 }
 
+// fetcher signs and sends the requests to other servers, and fetches their documents.
+type fetcher struct {
+	*scope
+	keys    *keyring
+	signing *semaphore.Weighted // so that members' requests never queue behind many signatures
+	fetches *flights            // by URL
+	slow    *recent             // hosts that brief work does not wait for
+
+	fetchUntil time.Time // set by briefly
+}
+
+func newFetcher(keys *keyring) fetcher {
+	signing := semaphore.NewWeighted(int64(runtime.GOMAXPROCS(0)))
+	return fetcher{keys: keys, signing: signing, fetches: new(flights), slow: new(recent)}
+}
+
+func (c fetcher) within(s *scope) fetcher {
+	c.scope = s
+	return c
+}
+
 // request sends a request, signed by an account unless that is "". The caller has admitted the target.
-func (c community) request(ctx context.Context, signer, target, accept string, body []byte, signed ...activitypub.Header) (delivery.Response, error) {
+func (c fetcher) request(ctx context.Context, signer, target, accept string, body []byte, signed ...activitypub.Header) (delivery.Response, error) {
 	method, header, target := "GET", map[string]string{}, activitypub.ASCII(target)
 	if body != nil {
 		method = "POST"
@@ -90,7 +114,7 @@ func (c community) request(ctx context.Context, signer, target, accept string, b
 }
 
 // get returns a successful response, and the URL from which it came. Every redirect must be admitted.
-func (c community) get(ctx context.Context, signer, target, accept string) (delivery.Response, string, error) {
+func (c fetcher) get(ctx context.Context, signer, target, accept string) (delivery.Response, string, error) {
 	for range 1 + maxRedirects {
 		target = location(target)
 		if err := c.admit(target); err != nil {
@@ -119,9 +143,9 @@ type document struct {
 // A server that has let brief work wait for slowWait is left out of such work for slowAge.
 const slowWait, slowAge = 2 * time.Second, time.Minute
 
-// briefly returns the community for work that must not wait long for other servers, such as another account's
+// briefly returns the fetcher for work that must not wait long for other servers, such as another account's
 // activity. Only fetches end early, so what was fetched is stored whole. A quarter of ctx's time is left for that.
-func (c community) briefly(ctx context.Context, wait time.Duration) community {
+func (c fetcher) briefly(ctx context.Context, wait time.Duration) fetcher {
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)*3/4)
 	}
@@ -132,15 +156,15 @@ func (c community) briefly(ctx context.Context, wait time.Duration) community {
 }
 
 // read fetches a document. It fails with errSlow if brief work cannot wait for it.
-func (c community) read(ctx context.Context, signer, target, accept string) (document, error) {
+func (c fetcher) read(ctx context.Context, signer, target, accept string) (document, error) {
 	if !c.mayFetch() {
 		return document{}, errQueue
 	}
 	if c.fetchUntil.IsZero() {
 		return c.download(ctx, signer, target, accept)
 	}
-	slow, wait := "slow "+activitypub.Host(target), time.Until(c.fetchUntil)
-	if wait <= 0 || c.recent.expiry(slow).After(c.cfg.Now()) {
+	host, wait := activitypub.Host(target), time.Until(c.fetchUntil)
+	if wait <= 0 || c.slow.expiry(host).After(c.cfg.Now()) {
 		return document{}, errSlow
 	}
 	waiting, cancel := context.WithTimeout(ctx, wait)
@@ -149,14 +173,14 @@ func (c community) read(ctx context.Context, signer, target, accept string) (doc
 		return d, err
 	}
 	if wait >= slowWait && ctx.Err() == nil {
-		c.recent.add(slow, c.cfg.Now(), slowAge)
+		c.slow.add(host, c.cfg.Now(), slowAge)
 	}
 	return document{}, errSlow
 }
 
 // download fetches a document, within limits of time and size. Concurrent calls share one request.
-func (c community) download(ctx context.Context, signer, target, accept string) (document, error) {
-	return share(ctx, &c.fetches, accept+" "+target, func() (document, error) {
+func (c fetcher) download(ctx context.Context, signer, target, accept string) (document, error) {
+	return share(ctx, c.fetches, accept+" "+target, func() (document, error) {
 		ctx, cancel := context.WithTimeout(ctx, delivery.Timeout)
 		defer cancel()
 		response, from, err := c.get(ctx, signer, target, accept)
@@ -179,7 +203,7 @@ const acceptObject = activitypub.MediaType + `, application/ld+json; profile="` 
 const acceptPage = acceptObject + ", text/html;q=0.1"
 
 // fetch returns the object with a URI. Its ID may be another one, but only on the same server.
-func (c community) fetch(ctx context.Context, uri string) (*activitypub.Object, error) {
+func (c fetcher) fetch(ctx context.Context, uri string) (*activitypub.Object, error) {
 	o, err := c.locate(ctx, uri, acceptObject)
 	if err == nil && !activitypub.SameOrigin(o.ID, uri) {
 		return nil, social.Errorf(social.NotFound, "%.100q leads to another server", uri)
@@ -189,7 +213,7 @@ func (c community) fetch(ctx context.Context, uri string) (*activitypub.Object, 
 
 // locate returns the object to which a URL leads, on whatever server. A document that is not at its own ID
 // is only a reason to fetch that ID. With acceptPage, the URL may be that of a page that links to the object.
-func (c community) locate(ctx context.Context, start, accept string) (*activitypub.Object, error) {
+func (c fetcher) locate(ctx context.Context, start, accept string) (*activitypub.Object, error) {
 	target := start
 	for range 2 {
 		d, err := c.read(ctx, social.Operators, target, accept)
@@ -251,7 +275,7 @@ func (s *Service) FetchFile(ctx context.Context, target string) (io.ReadCloser, 
 	if err != nil {
 		return nil, err
 	}
-	response, _, err := c.get(ctx, social.Operators, target, "*/*")
+	response, _, err := c.fetcher.get(ctx, social.Operators, target, "*/*")
 	if isRefusal(err) {
 		err = social.Errorf(social.NotFound, "the file cannot be fetched: %v", err)
 	}

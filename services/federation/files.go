@@ -129,7 +129,7 @@ func (c community) receiveWithFiles(ctx context.Context, r posts.RemotePost) (so
 		}
 	}
 	if len(unclear) > 0 {
-		if !c.mayFetch() {
+		if !c.fetcher.mayFetch() {
 			return r.Post, errQueue
 		}
 		c.examineBriefly(ctx, r, unclear)
@@ -146,7 +146,7 @@ func (c community) receiveWithFiles(ctx context.Context, r posts.RemotePost) (so
 
 // examineBriefly examines the files of a post that is not stored yet, unless its server has lately been slow to send some.
 func (c community) examineBriefly(ctx context.Context, r posts.RemotePost, files []*schema.RemoteFile) {
-	slow, wait := "slow files "+r.Origin.Domain, time.Until(c.briefly(ctx, filesWait).fetchUntil)
+	slow, wait := "slow files "+r.Origin.Domain, time.Until(c.fetcher.briefly(ctx, filesWait).fetchUntil)
 	if wait <= 0 || c.recent.expiry(slow).After(c.cfg.Now()) {
 		return
 	}

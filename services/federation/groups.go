@@ -30,7 +30,7 @@ func groupIn(o *activitypub.Object, author account, parent social.Post, m mentio
 
 // groupOf returns the id of the group of a post, or "". It fetches the group unless that is stored. If its server does not
 // answer, the error is returned with "", so that the others need not wait.
-func (c community) groupOf(ctx context.Context, p social.Post) (string, error) {
+func (c remoteAccounts) groupOf(ctx context.Context, p social.Post) (string, error) {
 	if p.Group == "" || !p.Visibility.Open() {
 		return "", nil
 	}
@@ -63,7 +63,7 @@ func (c community) sendToGroup(ctx context.Context, j job) error {
 	if err != nil {
 		return err
 	}
-	group, err := c.groupOf(ctx, p)
+	group, err := c.accounts.groupOf(ctx, p)
 	if err != nil || group == "" {
 		return err
 	}

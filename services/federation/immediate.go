@@ -88,7 +88,7 @@ func (c community) workInTurn(ctx context.Context, j job, a attempt) error {
 
 // mayFetch reports whether the work may wait for another server. If not, it cancels the work, so that nothing
 // is stored as if that server had failed.
-func (c community) mayFetch() bool {
+func (c fetcher) mayFetch() bool {
 	if c.abandon != nil {
 		c.abandon()
 	}

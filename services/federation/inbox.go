@@ -111,7 +111,7 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 		return err
 	}
 	if j.Kind == schema.ReceiveActivity && isUsual(a) && !c.isOutdated(signer) && c.finishedAtOnce(ctx, j) {
-		c.noteServer(ctx, signer, true)
+		c.accounts.noteServer(ctx, signer, true)
 		return nil
 	}
 	return c.accept(ctx, signer, j)
@@ -139,7 +139,7 @@ func (c community) accept(ctx context.Context, signer account, j job) error {
 	if err := c.writeSerially(ctx, ms...); err != nil {
 		return err
 	}
-	c.noteServer(ctx, signer, true)
+	c.accounts.noteServer(ctx, signer, true)
 	return nil
 }
 

@@ -88,7 +88,7 @@ func (c community) work(ctx context.Context, j job, a attempt) error {
 	case j.Kind == schema.AnswerFollow:
 		return c.answerFollow(ctx, j, a)
 	}
-	actor, err := c.actorOf(ctx, j, a)
+	actor, err := c.accounts.actorOf(ctx, j, a)
 	switch {
 	case err != nil:
 		return err
@@ -104,7 +104,7 @@ func (c community) work(ctx context.Context, j job, a attempt) error {
 }
 
 // actorOf returns the remote account of a job. If that has expired just as it sent an activity, it is fetched again.
-func (c community) actorOf(ctx context.Context, j job, a attempt) (account, error) {
+func (c remoteAccounts) actorOf(ctx context.Context, j job, a attempt) (account, error) {
 	actor, err := c.stored(ctx, j.Actor)
 	if errors.Is(err, users.ErrDeleted) && j.Kind == schema.ReceiveActivity {
 		return c.successorFor(ctx, j)
@@ -126,7 +126,7 @@ func (c community) actorOf(ctx context.Context, j job, a attempt) (account, erro
 func (c community) workFor(ctx context.Context, actor account, j job) error {
 	switch j.Kind {
 	case schema.CheckMove:
-		return c.applyMove(ctx, actor, j.Subject, false)
+		return c.accounts.applyMove(ctx, actor, j.Subject, false)
 	case schema.FetchMedia:
 		return c.examineFiles(ctx, j.Subject)
 	case schema.SendReport:

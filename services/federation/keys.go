@@ -47,7 +47,7 @@ func newKeyring(cfg Config) *keyring {
 }
 
 // signingKey returns the key of an account, and its URI.
-func (c community) signingKey(ctx context.Context, user string) (*rsa.PrivateKey, string, error) {
+func (c fetcher) signingKey(ctx context.Context, user string) (*rsa.PrivateKey, string, error) {
 	name, err := c.published(ctx, c.keyURI(user))
 	if err != nil {
 		return nil, "", err

@@ -100,6 +100,6 @@ func (c community) mentioned(ctx context.Context, uri string) (social.User, erro
 	if name, ok := strings.CutPrefix(uri, c.base+"/@"); ok || c.memberOf(uri) != "" {
 		return c.users.Get(ctx, cmp.Or(c.memberOf(uri), "@"+name))
 	}
-	a, err := c.account(ctx, uri)
+	a, err := c.accounts.account(ctx, uri)
 	return a.User, err
 }

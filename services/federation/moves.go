@@ -54,8 +54,8 @@ func (s *Service) Move(ctx context.Context, who social.Identity, ref string, m s
 	}
 	target, err := c.otherAccount(ctx, u, "to", m.To)
 	if err == nil {
-		err = c.lookUp(ctx, lookupTimeout, func(ctx context.Context) (err error) {
-			target, err = c.checkMove(ctx, u, c.userURI(target))
+		err = c.accounts.lookUp(ctx, lookupTimeout, func(ctx context.Context) (err error) {
+			target, err = c.accounts.checkMove(ctx, u, c.userURI(target))
 			return err
 		})
 	}
@@ -99,7 +99,7 @@ func (c community) otherAccount(ctx context.Context, member social.User, field, 
 	if query = strings.TrimSpace(query); !IsResolvable(query) {
 		return u, social.InvalidField(field, "%.100q must be an address such as @ada@example.org, or the https URL of an account", query)
 	}
-	err := c.lookUp(ctx, lookupTimeout, func(ctx context.Context) error {
+	err := c.accounts.lookUp(ctx, lookupTimeout, func(ctx context.Context) error {
 		ref, _, err := c.resolve(ctx, query)
 		if err == nil {
 			u, err = c.users.Get(ctx, ref)
@@ -116,11 +116,11 @@ func (c community) otherAccount(ctx context.Context, member social.User, field, 
 }
 
 // checkMove returns the current state of the account with a URI, if another may move to it.
-func (c community) checkMove(ctx context.Context, old social.User, uri string) (target social.User, err error) {
+func (c remoteAccounts) checkMove(ctx context.Context, old social.User, uri string) (target social.User, err error) {
 	var fetched *activitypub.Object
 	if id := c.memberOf(uri); id != "" {
 		target, err = c.users.Get(consistency.Everyone(ctx), id)
-	} else if fetched, err = c.fetch(ctx, uri); err == nil {
+	} else if fetched, err = c.fetcher.fetch(ctx, uri); err == nil {
 		c.checksMove = true
 		var a account
 		a, err = c.storeAccount(ctx, fetched)
@@ -157,11 +157,13 @@ func (in inbound) move(ctx context.Context) error {
 	if in.object.ID != in.actor.Origin.URI {
 		return nil
 	}
-	return in.once(ctx, func() (received, error) { return received{}, in.applyMove(ctx, in.actor, in.activity.Target, true) })
+	return in.once(ctx, func() (received, error) {
+		return received{}, in.accounts.applyMove(ctx, in.actor, in.activity.Target, true)
+	})
 }
 
 // applyMove records that a remote account has moved to the one with a URI, if that agrees.
-func (c community) applyMove(ctx context.Context, old account, uri string, withFollowers bool) error {
+func (c remoteAccounts) applyMove(ctx context.Context, old account, uri string, withFollowers bool) error {
 	target, err := c.checkMove(ctx, old.User, uri)
 	if err != nil {
 		return err
@@ -174,7 +176,7 @@ func (c community) applyMove(ctx context.Context, old account, uri string, withF
 }
 
 // noteMove makes a stored account agree with the movedTo of its actor. That alone moves no followers.
-func (c community) noteMove(ctx context.Context, a account, movedTo string) error {
+func (c remoteAccounts) noteMove(ctx context.Context, a account, movedTo string) error {
 	switch {
 	case movedTo == "" && a.MovedTo != "":
 		return c.write(ctx, schema.Set(schema.User(a.ID), schema.Text(schema.FieldMovedTo, "")))

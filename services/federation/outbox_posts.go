@@ -40,7 +40,7 @@ func (c community) sendPost(ctx context.Context, j job) error {
 			return err
 		}
 	}
-	group, err := c.groupOf(ctx, p)
+	group, err := c.accounts.groupOf(ctx, p)
 	if isUnreachable(err) && j.Kind == schema.SendPost {
 		err = c.queue(ctx, job{Actor: j.Actor, Kind: schema.SendToGroup, Subject: p.ID})
 	}
@@ -100,7 +100,7 @@ func (c community) sendMentions(ctx context.Context, j job, a attempt) error {
 	if err != nil {
 		return err
 	}
-	group, err := c.groupOf(ctx, p)
+	group, err := c.accounts.groupOf(ctx, p)
 	if skipped(err) != nil {
 		return err
 	}

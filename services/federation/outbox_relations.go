@@ -43,7 +43,7 @@ func (c community) sendLike(ctx context.Context, j job) error {
 		return err
 	}
 	to, like := []string{author.ID}, c.relationTo(j, "Like", at, p.Origin.URI, author.Origin.URI)
-	group, err := c.groupOf(ctx, p)
+	group, err := c.accounts.groupOf(ctx, p)
 	if skipped(err) != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 	if !o.IsPost() || !activitypub.SameOrigin(o.ID, o.Author) {
 		return social.Post{}, social.Errorf(social.NotFound, "%.100q is not a post by an account of its server", o.ID)
 	}
-	author, err := c.account(ctx, o.Author)
+	author, err := c.accounts.account(ctx, o.Author)
 	if err != nil {
 		return social.Post{}, err
 	}
@@ -155,7 +155,7 @@ func (c community) refreshPost(ctx context.Context, uri string, depth int) (soci
 
 // fetchPost fetches a post and stores it, or deletes it if its server says that it is gone.
 func (c community) fetchPost(ctx context.Context, uri string, how arrival) (social.Post, *activitypub.Object, error) {
-	o, err := c.fetch(ctx, uri)
+	o, err := c.fetcher.fetch(ctx, uri)
 	if errors.Is(err, errGone) {
 		if p, unknown := c.posts.ByURI(ctx, uri); unknown == nil {
 			err = cmp.Or(c.posts.Retract(ctx, p.Author, uri), err)

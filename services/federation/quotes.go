@@ -63,7 +63,7 @@ func (c community) quoteLinks(ctx context.Context, o *activitypub.Object, quoted
 // checkApproval fails unless the author of a remote post has authorized a quote of it.
 func (c community) checkApproval(ctx context.Context, approval, quote string, quoted social.Post) error {
 	if activitypub.SameOrigin(approval, quoted.Origin.URI) {
-		o, err := c.fetch(ctx, approval)
+		o, err := c.fetcher.fetch(ctx, approval)
 		if err != nil || o.Is("QuoteAuthorization") && schema.IsAccountAt(quoted.Author, o.Author) && o.Quoting == quote && o.Quoted == quoted.Origin.URI {
 			return err
 		}

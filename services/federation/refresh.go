@@ -64,21 +64,26 @@ type note struct {
 	occasion
 }
 
+// refresher takes the notes, and limits the refreshes that they and others ask for.
 type refresher struct {
-	notes chan note
-	noted *recent // apart from Service.recent, which many looks would flush
-	sites *ratelimit.Limiter
+	now    func() time.Time
+	notes  chan note
+	noted  recent // apart from done, which many looks would flush
+	done   recent
+	sites  *ratelimit.Limiter
+	paused *recent // hosts that have asked for a pause
 }
 
-func newRefresher() refresher {
-	return refresher{make(chan note, maxNotes), new(recent), ratelimit.New(refreshBurst, refreshInterval, "too many refreshes")}
+func newRefresher(now func() time.Time, paused *recent) *refresher {
+	sites := ratelimit.New(refreshBurst, refreshInterval, "too many refreshes")
+	return &refresher{now: now, notes: make(chan note, maxNotes), sites: sites, paused: paused}
 }
 
 // RefreshAccount brings the profile and the numbers of a remote account that a member looks at up to date, in
 // the background. It does nothing for other accounts, or for a visitor.
 func (s *Service) RefreshAccount(viewer social.Identity, u social.User) {
 	if u.Origin != nil && isMember(viewer.User) {
-		s.refresh(profileOf(u), profileRefresh)
+		s.refresher.refresh(profileOf(u), profileRefresh)
 	}
 }
 
@@ -86,23 +91,23 @@ func (s *Service) RefreshAccount(viewer social.Identity, u social.User) {
 func (s *Service) RefreshPost(viewer social.Identity, p *social.Post) {
 	if p.Visibility.Open() && isMember(viewer.User) {
 		j := job{Actor: p.Author, Kind: schema.FetchPost, Subject: p.Origin.URI, Depth: maxDepth, Once: true}
-		s.refresh(subject{schema.Post(p.ID), p.Origin.Domain, j}, postRefresh)
+		s.refresher.refresh(subject{schema.Post(p.ID), p.Origin.Domain, j}, postRefresh)
 	}
 }
 
-func (s *Service) refreshTotals(u social.User) {
+func (r *refresher) refreshTotals(u social.User) {
 	totals := profileOf(u)
 	totals.job.Subject = schema.OnlyTotals
-	s.refresh(totals, totalsRefresh)
+	r.refresh(totals, totalsRefresh)
 }
 
 // refresh leaves a note. It never waits.
-func (s *Service) refresh(what subject, when occasion) {
-	if when.every > 0 && !s.refresher.noted.add(when.name+what.row.Sort, s.cfg.Now(), noteAge) {
+func (r *refresher) refresh(what subject, when occasion) {
+	if when.every > 0 && !r.noted.add(when.name+what.row.Sort, r.now(), noteAge) {
 		return
 	}
 	select {
-	case s.refresher.notes <- note{what, when}:
+	case r.notes <- note{what, when}:
 	default:
 	}
 }
@@ -134,7 +139,7 @@ func (s *Service) queueRefresh(ctx context.Context, n note) error {
 			return err
 		}
 	}
-	if !c.mayRefresh(n.subject, n.occasion) {
+	if !c.refresher.mayRefresh(n.subject, n.occasion) {
 		return nil
 	}
 	return c.queue(ctx, n.job)
@@ -142,15 +147,15 @@ func (s *Service) queueRefresh(ctx context.Context, n note) error {
 
 // mayRefresh reports whether a refresh is within the limits, and counts it. The numbers of new accounts have
 // a limit of their own, so that a busy inbox leaves room for what members look at.
-func (s *Service) mayRefresh(what subject, when occasion) bool {
-	key, site, now := "refresh after "+when.name+what.row.Sort, siteOf(what.host), s.cfg.Now()
+func (r *refresher) mayRefresh(what subject, when occasion) bool {
+	key, site, now := when.name+what.row.Sort, siteOf(what.host), r.now()
 	if when == totalsRefresh {
 		site += " totals"
 	}
-	if s.recent.expiry(key).After(now) || s.paused.expiry(what.host).After(now) || s.refresher.sites.Take(now, site) != nil {
+	if r.done.expiry(key).After(now) || r.paused.expiry(what.host).After(now) || r.sites.Take(now, site) != nil {
 		return false
 	}
-	return when.every == 0 || s.recent.add(key, now, when.every)
+	return when.every == 0 || r.done.add(key, now, when.every)
 }
 
 // fetchProfile makes an attempt at a FetchProfile job.
@@ -159,13 +164,13 @@ func (c community) fetchProfile(ctx context.Context, a account, part string) err
 	case schema.FollowAgain:
 		return c.followAgain(ctx, a)
 	case schema.OnlyTotals:
-		return c.fetchTotals(ctx, a)
+		return c.accounts.fetchTotals(ctx, a)
 	}
-	return c.refreshAccount(ctx, a)
+	return c.accounts.refreshAccount(ctx, a)
 }
 
 // fetchTotals fetches the sizes of an account's collections. One that is hidden or fails keeps its last size.
-func (c community) fetchTotals(ctx context.Context, a account) error {
+func (c remoteAccounts) fetchTotals(ctx context.Context, a account) error {
 	if a.Standing.Hidden() {
 		return nil
 	}
@@ -176,21 +181,21 @@ func (c community) fetchTotals(ctx context.Context, a account) error {
 		if activitypub.SameOrigin(uri, a.Origin.URI) {
 			fetches.Go(func() {
 				var o *activitypub.Object
-				if o, errs[i] = c.fetch(ctx, uri); errs[i] == nil {
+				if o, errs[i] = c.fetcher.fetch(ctx, uri); errs[i] == nil {
 					totals[i] = o.Total
 				}
 			})
 		}
 	}
 	fetches.Wait()
-	if !c.fetchUntil.IsZero() && slices.ContainsFunc(errs[:], isUnreachable) {
-		c.refreshTotals(a.User) // a job has more time
+	if !c.fetcher.fetchUntil.IsZero() && slices.ContainsFunc(errs[:], isUnreachable) {
+		c.refresher.refreshTotals(a.User) // a job has more time
 	}
 	return c.graph.SetReported(ctx, a.ID, totals[0], totals[1], totals[2])
 }
 
 // awaitTotals fetches the numbers of an account that a member has looked up, unless its server was asked before.
-func (c community) awaitTotals(ctx context.Context, id string) error {
+func (c remoteAccounts) awaitTotals(ctx context.Context, id string) error {
 	rows, err := c.rows.GetMany(ctx, []store.Key{schema.User(id)})
 	if err != nil || schema.IsSet(rows[0], schema.FieldTotals) {
 		return err

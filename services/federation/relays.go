@@ -100,7 +100,7 @@ func (c community) findRelay(ctx context.Context, n social.NewRelay) (relay, err
 	if err := c.admitRelay(n.URL); err != nil || name == "inbox" && n.Handshake != social.RelayLitePub {
 		return r, err
 	}
-	o, err := c.briefly(ctx, lookupTimeout).fetch(ctx, n.URL)
+	o, err := c.fetcher.briefly(ctx, lookupTimeout).fetch(ctx, n.URL)
 	switch {
 	case err == nil && o.IsActor() && o.Inbox != "":
 		if r.Actor, r.Inbox = o.ID, o.Inbox; n.Handshake == social.RelayLitePub || n.Handshake == "" && o.Inbox != n.URL {

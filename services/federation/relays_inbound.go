@@ -222,7 +222,7 @@ func (c community) fetchRelayed(ctx context.Context, from account, j job) error 
 		return nil
 	}
 	c = c.briefly(ctx, relayedTimeout)
-	o, err := c.fetch(ctx, j.Subject)
+	o, err := c.fetcher.fetch(ctx, j.Subject)
 	switch {
 	case isStored && (errors.Is(err, errGone) || errors.Is(err, errMissing) && j.Kind == schema.CheckRelayed && stored.Visibility.Open()):
 		return c.posts.Retract(ctx, stored.Author, j.Subject)

@@ -69,7 +69,7 @@ func (c community) checkRelay(ctx context.Context, d schema.ActivityDelivery) er
 }
 
 // signDocument adds a member's signature to an activity, without which Mastodon drops it when a relay passes it on.
-func (c community) signDocument(ctx context.Context, member string, activity []byte) ([]byte, error) {
+func (c fetcher) signDocument(ctx context.Context, member string, activity []byte) ([]byte, error) {
 	key, name, err := c.signingKey(ctx, member)
 	if err == nil {
 		err = c.signing.Acquire(ctx, 1)

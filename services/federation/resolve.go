@@ -21,7 +21,7 @@ const (
 )
 
 // lookUp runs a function that waits for other servers during a request.
-func (c community) lookUp(ctx context.Context, wait time.Duration, do func(context.Context) error) error {
+func (c remoteAccounts) lookUp(ctx context.Context, wait time.Duration, do func(context.Context) error) error {
 	if !c.lookups.TryAcquire(1) {
 		return social.Errorf(social.Overloaded, "too many requests are waiting for other servers; try again in a moment")
 	}
@@ -58,8 +58,8 @@ func (s *Service) Resolve(ctx context.Context, who social.Identity, query string
 		return found, err
 	}
 	var user, post string
-	c.fetchesTotals = true
-	err = c.lookUp(ctx, lookupTimeout, func(ctx context.Context) (err error) {
+	c.accounts.fetchesTotals = true
+	err = c.accounts.lookUp(ctx, lookupTimeout, func(ctx context.Context) (err error) {
 		user, post, err = c.resolve(ctx, strings.TrimSpace(query))
 		return err
 	})
@@ -76,8 +76,8 @@ func (s *Service) Resolve(ctx context.Context, who social.Identity, query string
 	if err != nil || u.Origin == nil {
 		return social.Resolved{User: &u}, err
 	}
-	s.refresh(profileOf(u), searchRefresh)
-	_ = c.lookUp(ctx, totalsWait+time.Second, func(ctx context.Context) error { return c.awaitTotals(ctx, u.ID) }) // it is served without them
+	s.refresher.refresh(profileOf(u), searchRefresh)
+	_ = c.accounts.lookUp(ctx, totalsWait+time.Second, func(ctx context.Context) error { return c.accounts.awaitTotals(ctx, u.ID) }) // it is served without them
 	if s.recent.add("outbox "+u.ID, s.cfg.Now(), profileAge) {
 		err = c.queue(ctx, job{Actor: u.ID, Kind: schema.FetchOutbox})
 	}
@@ -90,7 +90,7 @@ func (c community) resolve(ctx context.Context, query string) (user, post string
 		if name, local := text.LocalName(address, c.Domain, c.handleDomain()); local && (strings.HasSuffix(address, "@"+c.Domain) || strings.HasSuffix(address, "@"+c.handleDomain())) {
 			return "@" + name, "", nil
 		}
-		user, err := c.accountAt(ctx, address, true)
+		user, err := c.accounts.accountAt(ctx, address, true)
 		return user, "", err
 	}
 	query, err := c.cfg.Foreign.URI(ctx, c.base, activitypub.ASCII(query))
@@ -112,18 +112,18 @@ func (c community) resolve(ctx context.Context, query string) (user, post string
 	if p, err := c.storedPost(ctx, query); err == nil {
 		return "", p.ID, nil
 	}
-	o, err := c.locate(ctx, query, acceptPage)
+	o, err := c.fetcher.locate(ctx, query, acceptPage)
 	if err == nil && o.Is("Create") && o.Object != nil {
-		o, err = c.fetch(ctx, o.Object.ID)
+		o, err = c.fetcher.fetch(ctx, o.Object.ID)
 	}
 	if err != nil {
 		return "", "", err
 	}
 	if o.IsActor() {
-		a, err := c.storeAccount(ctx, o)
+		a, err := c.accounts.storeAccount(ctx, o)
 		return a.ID, "", err
 	}
-	c.fetchesTotals = false // only those of an account that is looked up
+	c.accounts.fetchesTotals = false // only those of an account that is looked up
 	p, err := c.storePost(ctx, o, arrival{fetched: true})
 	return "", p.ID, err
 }
@@ -144,7 +144,7 @@ func (c community) storedPost(ctx context.Context, url string) (social.Post, err
 
 // accountAt returns the id of the remote account at an address. Only if mayFetch is set, it asks the server for
 // one that is unknown or stale.
-func (c community) accountAt(ctx context.Context, address string, mayFetch bool) (string, error) {
+func (c remoteAccounts) accountAt(ctx context.Context, address string, mayFetch bool) (string, error) {
 	id, err := c.users.Resolve(ctx, "@"+address)
 	if err == nil && mayFetch && c.refreshIfStale(ctx, id) {
 		id, err = c.users.Resolve(ctx, "@"+address)
@@ -160,9 +160,9 @@ func (c community) accountAt(ctx context.Context, address string, mayFetch bool)
 }
 
 // refreshIfStale reports whether it has tried to refresh an account, because that is older than profileAge.
-func (c community) refreshIfStale(ctx context.Context, id string) bool {
+func (c remoteAccounts) refreshIfStale(ctx context.Context, id string) bool {
 	a, err := c.stored(ctx, id)
-	if err != nil || c.cfg.Now().Sub(a.Fetched) < profileAge || !c.mayRefresh(profileOf(a.User), searchRefresh) {
+	if err != nil || c.cfg.Now().Sub(a.Fetched) < profileAge || !c.refresher.mayRefresh(profileOf(a.User), searchRefresh) {
 		return false
 	}
 	c.fetchesTotals = false
@@ -180,9 +180,9 @@ func (s *Service) Accounts(ctx context.Context, addresses []string, wait time.Du
 	var lookups sync.WaitGroup
 	for i, address := range addresses {
 		lookups.Go(func() {
-			if ids[i], errs[i] = c.accountAt(ctx, address, false); isRefusal(errs[i]) && wait > 0 {
-				errs[i] = c.lookUp(ctx, wait, func(ctx context.Context) (err error) {
-					ids[i], err = c.accountAt(ctx, address, true)
+			if ids[i], errs[i] = c.accounts.accountAt(ctx, address, false); isRefusal(errs[i]) && wait > 0 {
+				errs[i] = c.accounts.lookUp(ctx, wait, func(ctx context.Context) (err error) {
+					ids[i], err = c.accounts.accountAt(ctx, address, true)
 					return err
 				})
 			}
@@ -211,7 +211,7 @@ func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) 
 	var lookups sync.WaitGroup
 	for i, uri := range uris {
 		lookups.Go(func() {
-			_ = c.lookUp(ctx, 2*wait, func(ctx context.Context) error { // the caller reports what is missing
+			_ = c.accounts.lookUp(ctx, 2*wait, func(ctx context.Context) error { // the caller reports what is missing
 				uri, err := c.cfg.Foreign.URI(ctx, c.base, uri)
 				if err != nil {
 					return err
@@ -234,7 +234,7 @@ func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) 
 
 // CompleteThread implements posts.Federation.
 func (s *Service) CompleteThread(ctx context.Context, p social.Post) {
-	if !p.Visibility.Open() || !s.mayRefresh(subject{row: schema.Post(p.ID), host: p.Origin.Domain}, threadRefresh) {
+	if !p.Visibility.Open() || !s.refresher.mayRefresh(subject{row: schema.Post(p.ID), host: p.Origin.Domain}, threadRefresh) {
 		return
 	}
 	if c, err := s.open(ctx); err == nil {

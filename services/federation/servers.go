@@ -51,7 +51,7 @@ func (s server) set(fields ...store.FieldValue) store.Mutation {
 
 // noteServer records the server of an account that was stored or, with received, that has sent an activity.
 // A failure is not worth failing that.
-func (c community) noteServer(ctx context.Context, a account, received bool) {
+func (c remoteAccounts) noteServer(ctx context.Context, a account, received bool) {
 	host, domain, now := a.Domains()[0], a.Domains()[1], c.cfg.Now()
 	if !c.recent.add(fmt.Sprint("server ", host, " ", domain, " ", received), now, receivedAge) {
 		return

@@ -79,7 +79,7 @@ func (c community) fetchSigner(ctx context.Context, s activitypub.Signature, nam
 	case k.account.ID != "":
 		return k.account, nil
 	default:
-		k.account, err = c.storeAccount(ctx, k.owner)
+		k.account, err = c.accounts.storeAccount(ctx, k.owner)
 	}
 	if isRefusal(err) {
 		err = unauthenticated("the key of the signature cannot be fetched: %v", err)
@@ -100,10 +100,10 @@ func (c community) fetchKey(ctx context.Context, s activitypub.Signature, name, 
 	defer end()
 	waiting, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	if k.owner, err = c.keyOwner(waiting, s.KeyID); err == nil {
+	if k.owner, err = c.fetcher.keyOwner(waiting, s.KeyID); err == nil {
 		key := keysOf(k.owner)[s.KeyID]
 		if s.Verify(key) || storedKey != "" && key != "" && key != storedKey { // or a bad signature could keep a new key out
-			k.account, err = c.storeAccount(waiting, k.owner)
+			k.account, err = c.accounts.storeAccount(waiting, k.owner)
 			k.isNew = err == nil && key != storedKey && s.Verify(key)
 		}
 		k.bytes = len(schema.Document(k.owner))
@@ -128,7 +128,7 @@ func (c community) fetchKey(ctx context.Context, s activitypub.Signature, name, 
 
 // keyOwner fetches the actor that a key names as its owner. The key's URI leads to the actor, to a
 // part of it, or to the key alone.
-func (c community) keyOwner(ctx context.Context, keyID string) (*activitypub.Object, error) {
+func (c fetcher) keyOwner(ctx context.Context, keyID string) (*activitypub.Object, error) {
 	o, err := c.fetch(ctx, keyID)
 	if err != nil || o.IsActor() {
 		return o, err

@@ -53,7 +53,7 @@ func (c community) synchronize(ctx context.Context, actor account, header activi
 	if err != nil || activitypub.SyncDigest(slices.Collect(maps.Keys(ours))) == header.Digest {
 		return err
 	}
-	theirs, err := c.fetchIDs(ctx, header.URL)
+	theirs, err := c.fetcher.fetchIDs(ctx, header.URL)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (c community) synchronize(ctx context.Context, actor account, header activi
 }
 
 // fetchIDs returns the distinct items of a collection.
-func (c community) fetchIDs(ctx context.Context, url string) (all []string, _ error) {
+func (c fetcher) fetchIDs(ctx context.Context, url string) (all []string, _ error) {
 	page := url
 	for fetched := 0; page != "" && fetched < maxSyncPages; fetched++ {
 		if !activitypub.SameOrigin(page, url) {

@@ -127,7 +127,7 @@ func (c community) fetchThread(ctx context.Context, uri string) error {
 	return withinJob(ctx, func(ctx context.Context) error {
 		parents, seen := []*activitypub.Object{root}, map[string]bool{root.ID: true}
 		for i := 0; i < len(parents) && len(seen) <= maxReplies; i++ {
-			err := c.items(ctx, parents[i].Replies, parents[i].ID, 1+maxReplies-len(seen), func(item *activitypub.Object) error {
+			err := c.fetcher.items(ctx, parents[i].Replies, parents[i].ID, 1+maxReplies-len(seen), func(item *activitypub.Object) error {
 				if seen[item.ID] {
 					return nil
 				}
