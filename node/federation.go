@@ -11,7 +11,6 @@ import (
 	"grapevine/p2p"
 	"grapevine/services/accounts/graph"
 	"grapevine/services/accounts/users"
-	"grapevine/services/content/emoji"
 	"grapevine/services/content/posts"
 	"grapevine/services/federation"
 	"grapevine/services/moderation"
@@ -19,28 +18,32 @@ import (
 	"grapevine/store"
 )
 
-// makeFederation creates n.federation, which calls postService and moderators only once the node serves. It needs n.policy,
-// and returns the client for other servers.
-func (n *Node) makeFederation(
-	metrics prometheus.Registerer, accounts *users.Service, relations *graph.Service, postService func() *posts.Service, moderators func() federation.Moderation,
-) delivery.Client {
+// makeRemote returns the lower half of federation, and the client for other servers. It needs n.policy.
+func (n *Node) makeRemote(accounts *users.Service, relations *graph.Service) (*federation.Remote, delivery.Client) {
 	client := n.deps.Servers
 	if client == nil {
 		overHTTP := outbound.NewClient(n.permitted(), n.cfg.WebhookAllowPrivate)
 		n.parts.add("connections to other servers", overHTTP.Close)
 		client = overHTTP
 	}
-	n.federation = federation.New(federation.Config{
-		Rows: n.store, Users: accounts, Graph: relations, Rules: n.policy, Foreign: n.foreign, Posts: postService, Emoji: func() *emoji.Set { return n.emoji.Current() },
-		Client: client, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady, AtLeader: n.attemptAtLeader, DoubtsTime: n.clock.IsDoubted,
-		Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
-		Media:      func() federation.Media { return n.media },
-		Moderation: moderators, MaxInbox: n.cfg.MaxInFlight / 2,
+	return federation.NewRemote(federation.RemoteConfig{
+		Rows: n.store, Users: accounts, Graph: relations, Rules: n.policy, Foreign: n.foreign,
+		Client: client, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady,
+		Cache: n.cache, Now: n.deps.Now, Log: n.log,
+	}), client
+}
+
+// makeFederation creates n.federation. It needs n.media and n.emoji.
+func (n *Node) makeFederation(
+	metrics prometheus.Registerer, remote *federation.Remote, postService *posts.Service, moderators *moderation.Service,
+) {
+	n.federation = federation.New(remote, federation.Config{
+		Posts: postService, Media: n.media, Moderation: moderators, Emoji: n.emoji.Current,
+		AtLeader: n.attemptAtLeader, DoubtsTime: n.clock.IsDoubted, MaxInbox: n.cfg.MaxInFlight / 2, Metrics: metrics,
 		Partitions: federation.Partitions{
 			Count: n.partitions, Index: n.store.ScanIndexHere, Leads: func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
 		},
 	})
-	return client
 }
 
 // protoActivity carries the job of an activity from the inbox to its account's leader.

@@ -9,6 +9,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/services/content/media"
+	"grapevine/services/federation"
 	"grapevine/services/moderation/policy"
 	"grapevine/store"
 )
@@ -16,13 +17,16 @@ import (
 // protoMedia reads the copy of a remote file from the node that caches it. The messages are defined in services/content/media.
 const protoMedia = "node/media/5"
 
-func (n *Node) startMedia(metrics prometheus.Registerer, rules *policy.Service) *media.Service {
+func (n *Node) startMedia(
+	metrics prometheus.Registerer, rules *policy.Service, remote *federation.Remote,
+) *media.Service {
 	service := media.New(media.Config{
 		Rows: n.store, Files: n.files, Dir: n.deps.Uploads, Converter: n.cfg.Converter, FFmpeg: n.cfg.FFmpeg, Screen: rules.Screen, Log: n.log,
 		Version:  n.version,
 		MaxBytes: int64(n.cfg.MaxUploadMB) << 20, MaxPixels: n.cfg.MaxMegapixels * 1_000_000, HasFederated: rules.HasFederated, Now: n.deps.Now,
 		Remote: media.RemoteConfig{
-			Fetch: n.federation.FetchFile, Refuses: n.federation.RefusesFile, Dir: n.deps.RemoteMedia, CacheBytes: int64(n.cfg.RemoteMediaMB) << 20,
+			Fetch: remote.FetchFile, Refuses: remote.RefusesFile,
+			Dir: n.deps.RemoteMedia, CacheBytes: int64(n.cfg.RemoteMediaMB) << 20,
 			Holders: n.ownersBeforeSelf,
 			Ask: func(ctx context.Context, node string, request []byte) ([]byte, error) {
 				return n.deps.Transport.Call(ctx, p2p.NodeID(node), protoMedia, request)

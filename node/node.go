@@ -200,13 +200,12 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 	}
 	n.sweep(accounts.EncryptFactors())
 	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache})
-	var postService *posts.Service // it asks federation for remote accounts, which in turn stores posts
-	var moderators *moderation.Service
-	servers := n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
-	postService = posts.New(posts.Config{
-		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
-		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, HandleDomain: func() string { return n.foreign.Known().HandleDomain },
-		Watermarks: n.store.Watermarks(), PartitionOf: (*liveRing)(n).PartitionOf,
+	remote, servers := n.makeRemote(accounts, relations)
+	postService := posts.New(posts.Config{
+		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: remote,
+		PublicURL: n.cfg.PublicURL, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
+		HandleDomain: func() string { return n.foreign.Known().HandleDomain },
+		Watermarks:   n.store.Watermarks(), PartitionOf: (*liveRing)(n).PartitionOf,
 		Steady: n.store.Steady, AlertAutoDelete: accounts.AlertAutoDelete,
 	})
 	timelines := n.startTimelines(postService)
@@ -225,19 +224,21 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 		HasFederated: rules.HasFederated, Now: n.deps.Now, Watermarks: n.store.Watermarks(), PartitionOf: (*liveRing)(n).PartitionOf,
 	})
 	listService := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
-	uploads := n.startMedia(metrics, rules)
+	uploads := n.startMedia(metrics, rules, remote)
 	previewService := n.makePreviews(postService, uploads)
 	filterService := &filters.Service{Rows: n.store, Now: n.deps.Now}
-	archives := &accountarchive.Service{
-		Rows: n.store, Users: accounts, Posts: postService, Graph: relations, Lists: listService, Filters: filterService, Media: uploads, Notifications: inbox,
-		Jobs: n.jobs, Now: n.deps.Now, Limit: publishing.NewLimit(n.cfg.PostsPerMinute), Federation: n.federation, Dir: n.deps.Uploads,
-	}
-	moderators = &moderation.Service{
+	moderators := &moderation.Service{
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Web: servers, Ended: n.logInEnded, Now: n.deps.Now,
 		Inbox: inbox, Object: n.publishedObject, Backups: n.backupsHolding, UntrustedProxy: n.cfg.HasUntrustedProxy(),
 	}
 	n.startModeration(moderators, previewService)
 	n.makeEmoji(uploads, moderators)
+	n.makeFederation(metrics, remote, postService, moderators)
+	archives := &accountarchive.Service{
+		Rows: n.store, Users: accounts, Posts: postService, Graph: relations, Lists: listService,
+		Filters: filterService, Media: uploads, Notifications: inbox, Jobs: n.jobs, Now: n.deps.Now,
+		Limit: publishing.NewLimit(n.cfg.PostsPerMinute), Federation: n.federation, Dir: n.deps.Uploads,
+	}
 	news := &announcements.Service{Rows: n.store, Admins: moderators, Users: accounts, Now: n.deps.Now, IsCustomEmoji: n.emoji.Has}
 	n.parts.add("the events of announcements", until(news.Run))
 	scheduler := n.startOwnJobs(broker, postService, archives, moderators)

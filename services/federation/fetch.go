@@ -270,12 +270,12 @@ func withoutFragment(uri string) string {
 func location(uri string) string { return activitypub.ASCII(withoutFragment(uri)) }
 
 // FetchFile downloads an image, video or audio file of another server. The caller limits its size and the time.
-func (s *Service) FetchFile(ctx context.Context, target string) (io.ReadCloser, error) {
+func (s *Remote) FetchFile(ctx context.Context, target string) (io.ReadCloser, error) {
 	c, err := s.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	response, _, err := c.fetcher.get(ctx, social.Operators, target, "*/*")
+	response, _, err := s.fetcher.within(c).get(ctx, social.Operators, target, "*/*")
 	if isRefusal(err) {
 		err = social.Errorf(social.NotFound, "the file cannot be fetched: %v", err)
 	}
@@ -283,7 +283,7 @@ func (s *Service) FetchFile(ctx context.Context, target string) (io.ReadCloser, 
 }
 
 // RefusesFile reports whether a rule for a domain forbids showing a file that an account has at a URL.
-func (s *Service) RefusesFile(ctx context.Context, owner, source string) bool {
+func (s *Remote) RefusesFile(ctx context.Context, owner, source string) bool {
 	if !s.cfg.Rules.HasFederated(ctx) {
 		return false
 	}

@@ -155,7 +155,7 @@ func (c community) examineBriefly(ctx context.Context, r posts.RemotePost, files
 	}
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	if c.cfg.Media().Examine(waiting, r.Author, files); waiting.Err() != nil {
+	if c.cfg.Media.Examine(waiting, r.Author, files); waiting.Err() != nil {
 		c.recent.add(slow, c.cfg.Now(), slowAge)
 	}
 }
@@ -171,7 +171,7 @@ func (c community) examineFiles(ctx context.Context, id string) (again error) {
 		if !isUnclear(m) {
 			continue
 		}
-		if err := unlessRefused(c.cfg.Media().ExamineStored(ctx, m.ID)); err != nil {
+		if err := unlessRefused(c.cfg.Media.ExamineStored(ctx, m.ID)); err != nil {
 			again = unreachable(err.Error(), 0)
 		}
 	}

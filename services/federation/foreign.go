@@ -69,7 +69,7 @@ type Translator struct{ c translator }
 
 // NewTranslator returns the translator for the community at a domain.
 func NewTranslator(domain string, now time.Time) Translator {
-	cfg := &Config{Now: func() time.Time { return now }}
+	cfg := &RemoteConfig{Now: func() time.Time { return now }}
 	return Translator{translator{newScope(cfg, policy.Federation{Mode: social.FederationOpen, Domain: domain})}}
 }
 

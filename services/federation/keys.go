@@ -39,7 +39,7 @@ type signingKey struct {
 	run  int // of a takeover
 }
 
-func newKeyring(cfg Config) *keyring {
+func newKeyring(cfg RemoteConfig) *keyring {
 	return &keyring{
 		rows: cfg.Rows, secrets: cfg.Secrets, ciphers: secrets.Derive("encryption of signing keys", secrets.GCM), deriving: semaphore.NewWeighted(1),
 		cached: memo.NewTable(cfg.Cache, "signing_keys", func(signingKey) int { return 2 * keyBits }),

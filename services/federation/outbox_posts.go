@@ -79,7 +79,7 @@ func isOnHostOf(a account, addresses []string) bool {
 // sendMentions turns addresses in a post into mentions, and sends the post to their servers. If only some
 // servers answer, the other addresses get a job of their own.
 func (c community) sendMentions(ctx context.Context, j job, a attempt) error {
-	found, failure := c.Accounts(ctx, j.To, 2*delivery.Timeout)
+	found, failure := c.accounts.accountsAt(ctx, j.To, 2*delivery.Timeout)
 	if failure != nil && len(found) == 0 && !a.isLast {
 		return failure
 	}

@@ -81,14 +81,14 @@ func newRefresher(now func() time.Time, paused *recent) *refresher {
 
 // RefreshAccount brings the profile and the numbers of a remote account that a member looks at up to date, in
 // the background. It does nothing for other accounts, or for a visitor.
-func (s *Service) RefreshAccount(viewer social.Identity, u social.User) {
+func (s *Remote) RefreshAccount(viewer social.Identity, u social.User) {
 	if u.Origin != nil && isMember(viewer.User) {
 		s.refresher.refresh(profileOf(u), profileRefresh)
 	}
 }
 
 // RefreshPost implements posts.Federation. Other servers do not show a private post to the instance actor.
-func (s *Service) RefreshPost(viewer social.Identity, p *social.Post) {
+func (s *Remote) RefreshPost(viewer social.Identity, p *social.Post) {
 	if p.Visibility.Open() && isMember(viewer.User) {
 		j := job{Actor: p.Author, Kind: schema.FetchPost, Subject: p.Origin.URI, Depth: maxDepth, Once: true}
 		s.refresher.refresh(subject{schema.Post(p.ID), p.Origin.Domain, j}, postRefresh)
@@ -126,7 +126,7 @@ func (s *Service) queueRefreshes(ctx context.Context) {
 	}
 }
 
-func (s *Service) queueRefresh(ctx context.Context, n note) error {
+func (s *Remote) queueRefresh(ctx context.Context, n note) error {
 	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{}), noteTimeout)
 	defer cancel()
 	c := s.with(s.cfg.Rules.KnownFederation())
@@ -139,7 +139,7 @@ func (s *Service) queueRefresh(ctx context.Context, n note) error {
 			return err
 		}
 	}
-	if !c.refresher.mayRefresh(n.subject, n.occasion) {
+	if !s.refresher.mayRefresh(n.subject, n.occasion) {
 		return nil
 	}
 	return c.queue(ctx, n.job)

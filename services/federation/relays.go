@@ -31,7 +31,7 @@ var errLeftRelay error = missing{social.Errorf(social.NotFound, "the community h
 
 // Relays lists the relays, oldest first, as an admin.
 func (s *Service) Relays(ctx context.Context, who social.Identity) ([]social.Relay, error) {
-	if err := s.cfg.Moderation().CheckAdmin(ctx, who); err != nil {
+	if err := s.cfg.Moderation.CheckAdmin(ctx, who); err != nil {
 		return nil, err
 	}
 	stored, err := txn.Result(ctx, social.Operators, s.cfg.Rules.Relays)
@@ -67,7 +67,7 @@ func (c community) relayError(ctx context.Context, r relay) string {
 // AddRelay subscribes to a relay, as an admin. If that was done before, a relay that has not accepted is asked
 // again. It may wait a few seconds for the relay.
 func (s *Service) AddRelay(ctx context.Context, who social.Identity, n social.NewRelay) (social.Relay, error) {
-	if err := s.cfg.Moderation().CheckAdmin(ctx, who); err != nil {
+	if err := s.cfg.Moderation.CheckAdmin(ctx, who); err != nil {
 		return social.Relay{}, err
 	}
 	if n.URL = strings.TrimSpace(n.URL); activitypub.Host(n.URL) == "" {
@@ -152,12 +152,12 @@ func (c community) storeRelay(tx context.Context, who social.Identity, r relay) 
 		r.ID, r.CreatedAt, r.FollowBack = all[i].ID, all[i].CreatedAt, all[i].FollowBack
 	}
 	r.State, r.Follow = social.RelayPending, c.followsOf(r)+request
-	return r, c.cfg.Moderation().Administer(tx, who, social.ActAddRelay, r.URL, r.Put(), policy.Reload())
+	return r, c.cfg.Moderation.Administer(tx, who, social.ActAddRelay, r.URL, r.Put(), policy.Reload())
 }
 
 // RemoveRelay ends the subscription to a relay, as an admin. The posts that it has brought stay until they expire.
 func (s *Service) RemoveRelay(ctx context.Context, who social.Identity, id string) error {
-	if err := s.cfg.Moderation().CheckAdmin(ctx, who); err != nil {
+	if err := s.cfg.Moderation.CheckAdmin(ctx, who); err != nil {
 		return err
 	}
 	f, err := s.cfg.Rules.Federation(ctx)
@@ -174,7 +174,7 @@ func (s *Service) RemoveRelay(ctx context.Context, who social.Identity, id strin
 		if err := c.leave(ctx, all[i]); err != nil { // first, since it cannot be repeated without the row
 			return err
 		}
-		return s.cfg.Moderation().Administer(tx, who, social.ActRemoveRelay, all[i].URL, store.Mutation{Key: all[i].Key(), Op: store.Remove}, policy.Reload())
+		return s.cfg.Moderation.Administer(tx, who, social.ActRemoveRelay, all[i].URL, store.Mutation{Key: all[i].Key(), Op: store.Remove}, policy.Reload())
 	})
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ func (c community) attachments(ctx context.Context, p social.Post) (all []doc, o
 	all = []doc{}
 	for _, m := range p.Media {
 		if m.FrameRate == 0 && strings.HasPrefix(m.Type, "video/") { // earlier builds did not measure it
-			m.FrameRate = c.cfg.Media().FrameRate(ctx, m.ID)
+			m.FrameRate = c.cfg.Media.FrameRate(ctx, m.ID)
 		}
 		sent, isWhole := fitted(m)
 		if sent.URL != "" {

@@ -171,18 +171,26 @@ func (c remoteAccounts) refreshIfStale(ctx context.Context, id string) bool {
 }
 
 // Accounts implements posts.Federation.
-func (s *Service) Accounts(ctx context.Context, addresses []string, wait time.Duration) (map[string]string, error) {
+func (s *Remote) Accounts(ctx context.Context, addresses []string, wait time.Duration) (map[string]string, error) {
 	c, err := s.open(ctx)
 	if err != nil {
 		return nil, unlessRefused(err)
 	}
+	return s.accounts.within(c).accountsAt(ctx, addresses, wait)
+}
+
+// accountsAt is accountAt for several addresses at once, which waits for other servers unless wait is 0. If some
+// cannot be looked up now, it returns the others, and Unavailable.
+func (c remoteAccounts) accountsAt(
+	ctx context.Context, addresses []string, wait time.Duration,
+) (_ map[string]string, err error) {
 	ids, errs := make([]string, len(addresses)), make([]error, len(addresses))
 	var lookups sync.WaitGroup
 	for i, address := range addresses {
 		lookups.Go(func() {
-			if ids[i], errs[i] = c.accounts.accountAt(ctx, address, false); isRefusal(errs[i]) && wait > 0 {
-				errs[i] = c.accounts.lookUp(ctx, wait, func(ctx context.Context) (err error) {
-					ids[i], err = c.accounts.accountAt(ctx, address, true)
+			if ids[i], errs[i] = c.accountAt(ctx, address, false); isRefusal(errs[i]) && wait > 0 {
+				errs[i] = c.lookUp(ctx, wait, func(ctx context.Context) (err error) {
+					ids[i], err = c.accountAt(ctx, address, true)
 					return err
 				})
 			}
@@ -233,7 +241,7 @@ func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) 
 }
 
 // CompleteThread implements posts.Federation.
-func (s *Service) CompleteThread(ctx context.Context, p social.Post) {
+func (s *Remote) CompleteThread(ctx context.Context, p social.Post) {
 	if !p.Visibility.Open() || !s.refresher.mayRefresh(subject{row: schema.Post(p.ID), host: p.Origin.Domain}, threadRefresh) {
 		return
 	}

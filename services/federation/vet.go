@@ -36,7 +36,7 @@ func (c community) vet(ctx context.Context, o *activitypub.Object, author accoun
 	}
 	followed, err := c.isFollowed(ctx, author.ID)
 	if err == nil && (addresses || followed) {
-		err = c.cfg.Moderation().HoldRemote(ctx, author.User, p, why, object)
+		err = c.cfg.Moderation.HoldRemote(ctx, author.User, p, why, object)
 	}
 	return cmp.Or(err, why)
 }
