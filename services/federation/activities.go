@@ -101,7 +101,7 @@ func (in inbound) vote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return in.addReaderOf(ctx, p, in.actor.ID)
+	return in.broadcaster.addReaderOf(ctx, p, in.actor.ID)
 }
 
 // passedOn applies the Update or Delete of a post that a group or another server has passed on. Only the
@@ -192,7 +192,7 @@ func (in inbound) answered(ctx context.Context) error {
 	if member == "" {
 		return nil
 	}
-	follow, err := in.sent(ctx, member, schema.SendFollow, in.actor.ID)
+	follow, err := in.broadcaster.sent(ctx, member, schema.SendFollow, in.actor.ID)
 	if err != nil || isOurs && follow.ID != in.object.ID { // it answers an earlier request
 		return err
 	}

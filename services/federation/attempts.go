@@ -33,9 +33,10 @@ const (
 // task runs the rows of a family, which are documents of type T. A row is removed once run has succeeded
 // or refused, or the other server has failed too often. Failures of the cluster are retried without limit.
 type task[T any] struct {
-	*Service
+	cfg   *RemoteConfig
+	open  func(context.Context) (*scope, error)
 	route func(context.Context, T) (delivery.Route, error)
-	run   func(community, context.Context, T, attempt) error
+	run   func(context.Context, *scope, T, attempt) error
 }
 
 // attempt describes an attempt at a job or a delivery.
@@ -120,7 +121,7 @@ func (t task[T]) attempt(ctx context.Context, k store.Key, _ int) (delivery.Resu
 	a := attempt{retry.Of, retry.Failures+1 >= attempts, new([]store.Mutation)}
 	c, err := t.open(ctx)
 	if err = cmp.Or(err, malformed); err == nil {
-		err = guarded(ctx, func(ctx context.Context) error { return t.run(c, ctx, v, a) })
+		err = guarded(ctx, func(ctx context.Context) error { return t.run(ctx, c, v, a) })
 	}
 	return c.settle(ctx, k, row, a, err)
 }

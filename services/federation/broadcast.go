@@ -68,13 +68,16 @@ func literal(actor string, activity doc) schema.ActivityDelivery {
 	return schema.ActivityDelivery{Actor: actor, Activity: schema.Document(activity)}
 }
 
+// broadcaster queues the deliveries of an activity, and keeps the records of who was sent what.
+type broadcaster struct{ *scope }
+
 // deliverTo queues a member's activity for one account.
-func (c community) deliverTo(ctx context.Context, to account, actor, topic string, activity doc) error {
+func (c broadcaster) deliverTo(ctx context.Context, to account, actor, topic string, activity doc) error {
 	return c.broadcast(ctx, audience{accounts: []string{to.ID}}, topic, literal(actor, activity))
 }
 
 // broadcast queues a delivery for each inbox of an audience. It replaces pending ones with the same topic.
-func (c community) broadcast(ctx context.Context, to audience, topic string, d schema.ActivityDelivery) error {
+func (c broadcaster) broadcast(ctx context.Context, to audience, topic string, d schema.ActivityDelivery) error {
 	found, err := c.inboxesOf(ctx, to, reachOf(d))
 	if err != nil {
 		return err
@@ -95,15 +98,15 @@ func (c community) broadcast(ctx context.Context, to audience, topic string, d s
 
 // inboxes gathers the inboxes of an audience.
 type inboxes struct {
-	community
+	*scope
 	reach      reach
 	wants      func(account) bool
 	named      map[string][]string // the first accounts behind each inbox
 	incomplete error               // an account is missing, and not deleted
 }
 
-func (c community) inboxesOf(ctx context.Context, to audience, r reach) (*inboxes, error) {
-	ctx, in := consistency.Everyone(ctx), &inboxes{community: c, reach: r, wants: to.wants, named: map[string][]string{}}
+func (c broadcaster) inboxesOf(ctx context.Context, to audience, r reach) (*inboxes, error) {
+	ctx, in := consistency.Everyone(ctx), &inboxes{scope: c.scope, reach: r, wants: to.wants, named: map[string][]string{}}
 	err := errors.Join(
 		in.addListed(ctx, schema.FamilyFollowing, to.followeesOf), in.addListed(ctx, schema.FamilyRemoteReader, to.readersOf), in.addHolders(ctx, to.holdersOf))
 	for _, user := range to.followersOf {

@@ -74,13 +74,13 @@ func (c remoteAccounts) noteKeys(ctx context.Context, old, now account) error {
 }
 
 // followAgain repeats the Follow of each member who follows an account.
-func (c community) followAgain(ctx context.Context, a account) error {
+func (c outbox) followAgain(ctx context.Context, a account) error {
 	return c.pages(ctx, schema.Of(schema.FamilyFollower, a.ID, "", false, chunk), func(page []store.Entry) error {
 		for _, member := range schema.Others(page) {
 			j := job{Actor: member, Kind: schema.SendFollow, Subject: a.ID}
-			follow, err := c.sent(ctx, member, j.Kind, j.Subject)
+			follow, err := c.broadcaster.sent(ctx, member, j.Kind, j.Subject)
 			if err == nil {
-				err = c.broadcast(ctx, audienceOfSent(member, follow), topicOf(j), schema.ActivityDelivery{Actor: member, Activity: follow.Activity})
+				err = c.broadcaster.broadcast(ctx, audienceOfSent(member, follow), topicOf(j), schema.ActivityDelivery{Actor: member, Activity: follow.Activity})
 			}
 			if unlessRefused(err) != nil {
 				return err
@@ -92,7 +92,7 @@ func (c community) followAgain(ctx context.Context, a account) error {
 
 // followInbox handles the failure of a delivery, which may be nil. It asks whether the recipient still has that
 // inbox. The delivery is passed on to the recipients that have another, and has failed only if some have not.
-func (c community) followInbox(ctx context.Context, d schema.ActivityDelivery, failure error) error {
+func (c deliverer) followInbox(ctx context.Context, d schema.ActivityDelivery, failure error) error {
 	if failure == nil || d.Redirected || len(d.For) == 0 {
 		return failure
 	}

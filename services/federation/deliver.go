@@ -8,7 +8,10 @@ import (
 	"io"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"grapevine/crdt/hlc"
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
@@ -17,13 +20,43 @@ import (
 	"grapevine/store"
 )
 
+// deliverer sends the queued deliveries, and records how their servers fare.
+type deliverer struct {
+	*scope
+	posts       *posts.Service
+	fetcher     fetcher
+	refresher   *refresher
+	accounts    remoteAccounts
+	renderer    renderer
+	broadcaster broadcaster
+
+	paused    *recent // hosts that have asked for a pause
+	probed    *recent // hosts that are down, and have a delivery under way
+	delivered *prometheus.CounterVec
+}
+
+func newDeliverer(cfg fullConfig, remote *Remote, r renderer) deliverer {
+	return deliverer{
+		posts: cfg.Posts, fetcher: remote.fetcher, refresher: remote.refresher, accounts: remote.accounts, renderer: r,
+		paused: remote.paused, probed: new(recent),
+		delivered: newOutcomeCounter(cfg.Metrics, "delivery_attempts_total",
+			"Attempts to deliver an activity, by outcome: delivered, retried or dropped."),
+	}
+}
+
+func (c deliverer) within(s *scope) deliverer {
+	c.scope, c.broadcaster = s, broadcaster{s}
+	c.fetcher, c.accounts, c.renderer = c.fetcher.within(s), c.accounts.within(s), c.renderer.within(s)
+	return c
+}
+
 // routeDelivery keeps the activities of one actor for one inbox in order.
 func routeDelivery(_ context.Context, d schema.ActivityDelivery) (delivery.Route, error) {
 	return delivery.Route{Destination: d.Inbox + " " + d.Actor, Host: activitypub.Host(d.Inbox), Due: d.Due}, nil
 }
 
 // deliver makes an attempt at a delivery.
-func (c community) deliver(ctx context.Context, d schema.ActivityDelivery, a attempt) error {
+func (c deliverer) deliver(ctx context.Context, d schema.ActivityDelivery, a attempt) error {
 	host := activitypub.Host(d.Inbox)
 	err := c.deliverOnce(ctx, host, d, a)
 	retry, isRemote := errors.AsType[*social.RetryError](err)
@@ -42,7 +75,7 @@ func (c community) deliver(ctx context.Context, d schema.ActivityDelivery, a att
 	return err
 }
 
-func (c community) deliverOnce(ctx context.Context, host string, d schema.ActivityDelivery, a attempt) error {
+func (c deliverer) deliverOnce(ctx context.Context, host string, d schema.ActivityDelivery, a attempt) error {
 	to, err := c.server(ctx, host)
 	if err == nil {
 		err = cmp.Or(c.admitFor(reachOf(d), d.Inbox), c.checkRelay(ctx, d), c.holdBack(to, a))
@@ -62,7 +95,7 @@ func (c community) deliverOnce(ctx context.Context, host string, d schema.Activi
 	}
 	var headers []activitypub.Header
 	if p.Visibility == social.Followers {
-		headers = c.syncHeader(ctx, p.Author, host)
+		headers = c.renderer.syncHeader(ctx, p.Author, host)
 	}
 	date, err := c.postTo(ctx, d, body, headers)
 	if err == nil || isRefusal(err) || isUnreachable(err) {
@@ -73,7 +106,7 @@ func (c community) deliverOnce(ctx context.Context, host string, d schema.Activi
 }
 
 // body returns what a delivery sends, and the post in it, if any.
-func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attempt) (_ []byte, p social.Post, err error) {
+func (c deliverer) body(ctx context.Context, d schema.ActivityDelivery, a attempt) (_ []byte, p social.Post, err error) {
 	if d.Forwards != "" {
 		body, err := c.forwardedBody(ctx, d)
 		return body, p, err
@@ -93,8 +126,8 @@ func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attemp
 		if d.IsUpdate {
 			version = a.created
 		}
-		activity, err = c.render(p, fmt.Sprint("delivery ", version), func() (Document, error) {
-			note, err := c.note(ctx, p)
+		activity, err = c.renderer.render(p, fmt.Sprint("delivery ", version), func() (Document, error) {
+			note, err := c.renderer.note(ctx, p)
 			return public(wrap(note, version), err)
 		})
 	}
@@ -104,7 +137,7 @@ func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attemp
 	return activity.JSON, p, err
 }
 
-func (c community) literalBody(ctx context.Context, d schema.ActivityDelivery) ([]byte, error) {
+func (c deliverer) literalBody(ctx context.Context, d schema.ActivityDelivery) ([]byte, error) {
 	activity, err := schema.DecodeDocumentValue[doc](d.Activity)
 	if err == nil && activity["type"] != "Delete" && activity["type"] != "Undo" {
 		err = c.checkNotDeleted(ctx, d.Actor)
@@ -113,7 +146,7 @@ func (c community) literalBody(ctx context.Context, d schema.ActivityDelivery) (
 }
 
 // checkNotDeleted refuses a deleted member, who would otherwise reject each follower, for instance.
-func (c community) checkNotDeleted(ctx context.Context, member string) error {
+func (c deliverer) checkNotDeleted(ctx context.Context, member string) error {
 	deleted, err := c.users.IsDeleted(ctx, member)
 	if deleted {
 		return ErrDeleted
@@ -122,7 +155,7 @@ func (c community) checkNotDeleted(ctx context.Context, member string) error {
 }
 
 // postFor returns the post of a delivery as it is now. It refuses once that is deleted.
-func (c community) postFor(ctx context.Context, d schema.ActivityDelivery) (social.Post, error) {
+func (c deliverer) postFor(ctx context.Context, d schema.ActivityDelivery) (social.Post, error) {
 	p, err := c.posts.Inspect(ctx, d.Post+d.Shows)
 	if err != nil {
 		return p, err
@@ -137,7 +170,7 @@ func (c community) postFor(ctx context.Context, d schema.ActivityDelivery) (soci
 }
 
 // checkAudience refuses a post that is no longer for any of the accounts behind the inbox of a delivery.
-func (c community) checkAudience(ctx context.Context, p social.Post, d schema.ActivityDelivery) error {
+func (c deliverer) checkAudience(ctx context.Context, p social.Post, d schema.ActivityDelivery) error {
 	_, err := c.users.Get(ctx, p.Author)
 	if err != nil {
 		return err
@@ -151,7 +184,7 @@ func (c community) checkAudience(ctx context.Context, p social.Post, d schema.Ac
 		return err
 	}
 	outcome := err // the delivery does not name all
-	_, err = c.inboxesOf(ctx, audience{followersOf: []string{p.Author}, readersOf: p.ID, wants: func(a account) bool {
+	_, err = c.broadcaster.inboxesOf(ctx, audience{followersOf: []string{p.Author}, readersOf: p.ID, wants: func(a account) bool {
 		if a.Inbox == d.Inbox && isRefusal(outcome) {
 			outcome = c.checkReader(ctx, p, a.ID)
 		}
@@ -161,7 +194,7 @@ func (c community) checkAudience(ctx context.Context, p social.Post, d schema.Ac
 }
 
 // checkReader refuses a remote account unless it may see a member's post, is a follower or a reader, and is not suspended.
-func (c community) checkReader(ctx context.Context, p social.Post, reader string) error {
+func (c deliverer) checkReader(ctx context.Context, p social.Post, reader string) error {
 	rows, err := c.rows.GetMany(ctx, []store.Key{schema.Follower(p.Author, reader), schema.RemoteReader(p.ID, reader), schema.User(reader)})
 	switch {
 	case err != nil:
@@ -176,7 +209,7 @@ func (c community) checkReader(ctx context.Context, p social.Post, reader string
 }
 
 // postTo sends an activity, and returns the date of the reply.
-func (c community) postTo(ctx context.Context, d schema.ActivityDelivery, body []byte, headers []activitypub.Header) (date time.Time, _ error) {
+func (c deliverer) postTo(ctx context.Context, d schema.ActivityDelivery, body []byte, headers []activitypub.Header) (date time.Time, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, delivery.Timeout)
 	defer cancel()
 	response, err := c.fetcher.request(ctx, d.Actor, d.Inbox, activitypub.MediaType, body, headers...)

@@ -88,7 +88,7 @@ func (r Reader) member(ctx context.Context, ref string) (social.User, error) {
 	if instance := r.instanceActor(); ref == social.Operators || ref == "@"+InstanceName || ref == "@"+instance.Username {
 		return instance, nil
 	}
-	u, err := r.publicUser(ctx, ref)
+	u, err := r.renderer.publicUser(ctx, ref)
 	if social.KindOf(err) == social.NotFound && !social.IsRemote(ref) {
 		if deleted, _ := r.users.IsDeleted(ctx, ref); deleted {
 			return u, ErrDeleted
@@ -145,12 +145,12 @@ func (r Reader) Actor(ctx context.Context, ref string) (Document, error) {
 		return Document{}, err
 	}
 	if u.ID == social.Operators || r.SignedFetches && !r.request.IsSigned() { // or two such servers could never check each other
-		return public(r.keyHolder(ctx, u))
+		return public(r.renderer.keyHolder(ctx, u))
 	}
 	if _, err := r.viewer(ctx); err != nil {
 		return Document{}, err
 	}
-	return public(r.actor(ctx, u))
+	return public(r.renderer.actor(ctx, u))
 }
 
 // readable returns a member's post or repost if the request may see it, and the viewer. The signature is checked
@@ -190,17 +190,17 @@ func (r Reader) Post(ctx context.Context, id string, asActivity bool) (Document,
 	if err != nil {
 		return Document{}, err
 	}
-	document, err := r.render(p, fmt.Sprint("activity ", asActivity), func() (Document, error) { return public(r.item(ctx, p, asActivity)) })
+	document, err := r.renderer.render(p, fmt.Sprint("activity ", asActivity), func() (Document, error) { return public(r.item(ctx, p, asActivity)) })
 	document.Private = !p.Visibility.Open()
 	return document, err
 }
 
 func (r Reader) item(ctx context.Context, p social.Post, asActivity bool) (doc, error) {
 	if p.RepostOf != "" {
-		activity, _, err := r.announce(ctx, p)
+		activity, _, err := r.renderer.announce(ctx, p)
 		return activity, err
 	}
-	note, err := r.note(ctx, p)
+	note, err := r.renderer.note(ctx, p)
 	if err != nil || !asActivity {
 		return note, err
 	}
@@ -220,7 +220,7 @@ func (r Reader) Approval(ctx context.Context, id, quoteID string) (Document, err
 	if isRefusal(err) || err == nil && (quote.Quote != id || quote.LocalOnly) {
 		err = social.Errorf(social.NotFound, "there is no such quote")
 	}
-	document, err := public(r.approval(quoted, quote), err)
+	document, err := public(r.renderer.approval(quoted, quote), err)
 	document.Private = !quoted.Visibility.Open() || !quote.Visibility.Open()
 	return document, err
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"grapevine/services/content/emoji"
 	"grapevine/services/content/posts"
@@ -52,44 +51,38 @@ type Moderation interface {
 // Service is one node's part in federation. It is safe for concurrent use.
 type Service struct {
 	*Remote
-	cfg fullConfig
+	cfg       fullConfig
+	renderer  renderer
+	outbox    outbox
+	deliverer deliverer
 
 	admission   *admission
-	rendered    memo.Table[rendered]
 	fetchedKeys memo.Table[fetchedKey]
 	keyFetches  flights // by the key's ID
-
-	remoteFollowers *memo.Memo[[]string]
-	followerIndexes memo.Table[followerIndex]
 
 	resolves *ratelimit.Limiter // of members' lookups
 	recent   recent             // what was fetched or queued lately
 
 	turns [1024]chan struct{} // locks for Attempt, by slot
 
-	received, delivered *prometheus.CounterVec
+	received *prometheus.CounterVec
 }
 
 // New returns the service for a Remote, which must have no other.
 func New(remote *Remote, config Config) *Service {
 	cfg := fullConfig{remote.cfg, config}
-	counter := func(name, help string) *prometheus.CounterVec {
-		return promauto.With(cfg.Metrics).NewCounterVec(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "federation", Name: name, Help: help}, []string{"outcome"})
-	}
 	s := &Service{
 		Remote: remote, cfg: cfg, resolves: ratelimit.New(300, time.Second, "too many lookups on other servers"),
-		admission: newAdmission(cfg.MaxInbox),
-		rendered:  memo.NewTable(cfg.Cache, "activitypub_documents", rendered.size), fetchedKeys: memo.NewTable(cfg.Cache, "fetched_keys", fetchedKey.size),
-		received:  counter("inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
-		delivered: counter("delivery_attempts_total", "Attempts to deliver an activity, by outcome: delivered, retried or dropped."),
+		admission:   newAdmission(cfg.MaxInbox),
+		fetchedKeys: memo.NewTable(cfg.Cache, "fetched_keys", fetchedKey.size),
+		received:    newOutcomeCounter(cfg.Metrics, "inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
 	}
 	for i := range s.turns {
 		s.turns[i] = make(chan struct{}, 1)
 	}
-	s.followerIndexes = memo.NewTable(cfg.Cache, "follower_hosts", followerIndex.size)
-	s.remoteFollowers = memo.New(cfg.Cache, memo.Func[[]string]{
-		Name: "remote_followers", Compute: memo.Each(s.readRemoteFollowers), Size: func(ids []string) int { return 48 * len(ids) },
-	})
+	s.renderer = newRenderer(cfg, remote.keys)
+	s.outbox = outbox{posts: cfg.Posts, accounts: remote.accounts, renderer: s.renderer}
+	s.deliverer = newDeliverer(cfg, remote, s.renderer)
 	if cfg.Metrics != nil {
 		cfg.Metrics.MustRegister(&survey{Service: s})
 	}
@@ -100,10 +93,13 @@ func New(remote *Remote, config Config) *Service {
 type community struct {
 	*Service
 	*scope
-	cfg      *fullConfig
-	posts    *posts.Service
-	fetcher  fetcher
-	accounts remoteAccounts
+	cfg         *fullConfig
+	posts       *posts.Service
+	fetcher     fetcher
+	accounts    remoteAccounts
+	renderer    renderer
+	broadcaster broadcaster
+	outbox      outbox
 
 	checksLater bool // a majority is asked for an Undo after the activity is applied, so one owner will do before
 }
@@ -120,6 +116,9 @@ func (s *Service) open(ctx context.Context) (community, error) {
 func (s *Service) within(c *scope) community {
 	return community{
 		Service: s, scope: c, cfg: &s.cfg, posts: s.cfg.Posts, fetcher: s.fetcher.within(c), accounts: s.accounts.within(c),
+		renderer:    s.renderer.within(c),
+		broadcaster: broadcaster{c},
+		outbox:      s.outbox.within(c),
 	}
 }
 

@@ -27,7 +27,7 @@ func (c *scope) followState(ctx context.Context, follower, followee string) (fol
 
 // answerFollow tells a remote account that its Follow of a member was accepted, or that it was rejected
 // or has been ended.
-func (c community) answerFollow(ctx context.Context, j job, a attempt) error {
+func (c outbox) answerFollow(ctx context.Context, j job, a attempt) error {
 	member := j.Subject
 	follower, err := c.recipient(ctx, j.Actor)
 	switch {
@@ -70,7 +70,7 @@ func (c community) answerFollow(ctx context.Context, j job, a attempt) error {
 
 // followHasEnded is hasEnded for a Reject, which is final. A node that is down may have the follow although it is no
 // longer an owner.
-func (c community) followHasEnded(ctx context.Context, j job, a attempt) (bool, error) {
+func (c outbox) followHasEnded(ctx context.Context, j job, a attempt) (bool, error) {
 	switch {
 	case j.Ended || a.isLast:
 		return true, nil
@@ -81,7 +81,7 @@ func (c community) followHasEnded(ctx context.Context, j job, a attempt) (bool, 
 }
 
 // endIfForbidden ends a follow that was made just as the account was suspended, or the member blocked its domain.
-func (c community) endIfForbidden(ctx context.Context, follower account, member string) error {
+func (c outbox) endIfForbidden(ctx context.Context, follower account, member string) error {
 	blocked, err := c.graph.DomainBlocked(ctx, member, []string{follower.ID})
 	if err != nil || len(blocked) == 0 && !c.losesFollows(follower) {
 		return err
@@ -91,7 +91,7 @@ func (c community) endIfForbidden(ctx context.Context, follower account, member 
 
 // awaitListed postpones an attempt until a follower is in the member's list. A server that has accepted a follow
 // would end it again if it synchronized with a list that lacks it.
-func (c community) awaitListed(ctx context.Context, follower, member string, a attempt) error {
+func (c outbox) awaitListed(ctx context.Context, follower, member string, a attempt) error {
 	at, err := c.since(ctx, schema.Follower(member, follower))
 	if age := c.cfg.Now().Sub(a.created.Time()); err == nil && at == 0 && age < maxPending {
 		return notBefore{c.cfg.Now().Add(max(50*time.Millisecond, min(age/4, time.Minute)))}
@@ -99,11 +99,11 @@ func (c community) awaitListed(ctx context.Context, follower, member string, a a
 	return err
 }
 
-func (c community) answer(ctx context.Context, follower account, follow received, at hlc.Timestamp, accepted bool) error {
+func (c outbox) answer(ctx context.Context, follower account, follow received, at hlc.Timestamp, accepted bool) error {
 	kind, member := decision(accepted), follow.Target
 	answer := c.activity(kind, member, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(member), pathOf(kind), follower.ID, at),
 		doc{"id": follow.ID, "type": "Follow", "actor": follower.Origin.URI, "object": c.actorURI(member)}, follower.Origin.URI)
-	return c.deliverTo(ctx, follower, member, "answer "+follower.ID, answer)
+	return c.broadcaster.deliverTo(ctx, follower, member, "answer "+follower.ID, answer)
 }
 
 // decision returns the type of the activity that answers a request.

@@ -27,14 +27,14 @@ func isAnswered(reply, parent social.Post) bool {
 }
 
 // bystanders returns, for each inbox of the followers of the member whom a member's reply answers, an account that may read it.
-func (c community) bystanders(ctx context.Context, reply, parent social.Post) (accounts []string, _ error) {
+func (c outbox) bystanders(ctx context.Context, reply, parent social.Post) (accounts []string, _ error) {
 	if !isAnswered(reply, parent) {
 		return nil, nil
 	}
 	if author, err := c.users.Get(ctx, reply.Author); err != nil || author.Standing == social.Silenced {
 		return nil, err
 	}
-	found, err := c.inboxesOf(ctx, audience{followersOf: []string{parent.Author}}, toVisible)
+	found, err := c.broadcaster.inboxesOf(ctx, audience{followersOf: []string{parent.Author}}, toVisible)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func (in inbound) forward(ctx context.Context, p social.Post) error {
 		return err
 	}
 	to := audience{followersOf: members, wants: func(a account) bool { return a.Origin.Domain != in.actor.Origin.Domain }}
-	if err := in.broadcast(ctx, to, topic, schema.ActivityDelivery{Actor: members[0], Activity: in.activity.Original, Forwards: p.ID}); err != nil {
+	if err := in.broadcaster.broadcast(ctx, to, topic, schema.ActivityDelivery{Actor: members[0], Activity: in.activity.Original, Forwards: p.ID}); err != nil {
 		return err
 	}
 	return in.write(ctx, store.Mutation{Key: done, Op: store.Put, Value: schema.Document(received{})})
@@ -124,7 +124,7 @@ func (in inbound) retractAndForward(ctx context.Context, uri string) error {
 }
 
 // forwardedBody returns another actor's activity, unless it shows a post that is no longer here, or is hidden.
-func (c community) forwardedBody(ctx context.Context, d schema.ActivityDelivery) ([]byte, error) {
+func (c deliverer) forwardedBody(ctx context.Context, d schema.ActivityDelivery) ([]byte, error) {
 	if reachOf(d) != toVisible {
 		return d.Activity, nil
 	}

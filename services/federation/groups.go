@@ -42,7 +42,7 @@ func (c remoteAccounts) groupOf(ctx context.Context, p social.Post) (string, err
 }
 
 // addGroup addresses the document of a member's post to its group, once groupOf has found that.
-func (c community) addGroup(ctx context.Context, d doc, p social.Post) error {
+func (c renderer) addGroup(ctx context.Context, d doc, p social.Post) error {
 	if p.Group == "" || !p.Visibility.Open() {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (c community) addGroup(ctx context.Context, d doc, p social.Post) error {
 }
 
 // sendToGroup sends a member's post to a group whose server did not answer at first.
-func (c community) sendToGroup(ctx context.Context, j job) error {
+func (c outbox) sendToGroup(ctx context.Context, j job) error {
 	p, err := c.posts.Inspect(ctx, j.Subject)
 	if err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 // get the member's deletions, and changes of the profile's limits.
 
 // recordReached records the inboxes that a member's activity is about to be queued for.
-func (c community) recordReached(ctx context.Context, member string, inboxes []string) error {
+func (c broadcaster) recordReached(ctx context.Context, member string, inboxes []string) error {
 	keys, puts := []store.Key{schema.User(member)}, make([]store.Mutation, len(inboxes))
 	for i, inbox := range inboxes {
 		puts[i] = schema.Reached(member, inbox)
@@ -36,7 +36,7 @@ func (c community) recordReached(ctx context.Context, member string, inboxes []s
 }
 
 // eachSent visits the sent rows in a range.
-func (c community) eachSent(ctx context.Context, r store.Range, visit func(store.Entry, sent) error) error {
+func (c *scope) eachSent(ctx context.Context, r store.Range, visit func(store.Entry, sent) error) error {
 	return c.pages(ctx, r, func(page []store.Entry) (err error) {
 		for _, e := range page {
 			if s, malformed := schema.DecodeDocument[sent](e.Row); malformed == nil {
@@ -49,7 +49,7 @@ func (c community) eachSent(ctx context.Context, r store.Range, visit func(store
 
 // formerFollowers returns the servers on which an account has stopped following a member since a post was
 // made: the inbox of each, and that account.
-func (c community) formerFollowers(ctx context.Context, member, post string) (inboxes, accounts []string, _ error) {
+func (c broadcaster) formerFollowers(ctx context.Context, member, post string) (inboxes, accounts []string, _ error) {
 	err := c.eachSent(ctx, schema.FormerFollowers(member, chunk), func(e store.Entry, s sent) error {
 		if post <= s.ID || !e.Row.Time().Time().Before(social.TimeOf(post)) {
 			inboxes, accounts = append(inboxes, s.Inbox), append(accounts, s.To...)

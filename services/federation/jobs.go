@@ -23,11 +23,19 @@ func (c *scope) queue(ctx context.Context, j job) error { return c.write(ctx, j.
 // Kinds returns what the dispatcher of outbound deliveries runs: the jobs of remote accounts, those of
 // members, and deliveries to inboxes. None can delay another.
 func (s *Service) Kinds() []delivery.Kind {
-	jobs := task[job]{s, s.routeJob, community.workInTurn}
+	work := func(ctx context.Context, c *scope, j job, a attempt) error {
+		return s.within(c).workInTurn(ctx, j, a)
+	}
+	deliver := func(ctx context.Context, c *scope, d schema.ActivityDelivery, a attempt) error {
+		return s.deliverer.within(c).deliver(ctx, d, a)
+	}
+	jobs := task[job]{s.cfg.RemoteConfig, s.Remote.open, s.routeJob, work}
+	sends := task[schema.ActivityDelivery]{s.cfg.RemoteConfig, s.Remote.open, routeDelivery, deliver}
+
 	inbound := jobs.kind("federation_jobs", schema.FamilyFederationJob, social.IsRemote)
 	inbound.Backlog = &s.admission.backlog
 	outbound := jobs.kind("federation_outbox", schema.FamilyFederationJob, func(actor string) bool { return !social.IsRemote(actor) })
-	deliveries := task[schema.ActivityDelivery]{s, routeDelivery, community.deliver}.kind("federation", schema.FamilyActivityDelivery, func(string) bool { return true })
+	deliveries := sends.kind("federation", schema.FamilyActivityDelivery, func(string) bool { return true })
 	deliveries.Limits.Total, deliveries.Limits.PerHost = 1024, 4 // so it takes 256 hanging servers to delay the others
 	return []delivery.Kind{inbound, outbound, deliveries}
 }
@@ -83,10 +91,12 @@ func (c community) work(ctx context.Context, j job, a attempt) error {
 		return c.applyRules(ctx, j.Subject)
 	case j.Kind == schema.MoveFollowers:
 		return c.moveFollowers(ctx, j.Actor, j.Subject)
+	case j.Kind == schema.EndFollows:
+		return c.endBlockedFollows(ctx, j.Actor)
 	case !social.IsRemote(j.Actor):
-		return c.send(ctx, j, a)
+		return c.outbox.send(ctx, j, a)
 	case j.Kind == schema.AnswerFollow:
-		return c.answerFollow(ctx, j, a)
+		return c.outbox.answerFollow(ctx, j, a)
 	}
 	actor, err := c.accounts.actorOf(ctx, j, a)
 	switch {
@@ -130,7 +140,7 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 	case schema.FetchMedia:
 		return c.examineFiles(ctx, j.Subject)
 	case schema.SendReport:
-		return c.sendReport(ctx, actor, j)
+		return c.outbox.sendReport(ctx, actor, j)
 	case schema.ReleasePost:
 		return c.release(ctx, j.Activity)
 	case schema.ReceiveActivity:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
@@ -31,6 +32,11 @@ var (
 	successDesc   = perServer("last_success_timestamp_seconds", "When a server last accepted an activity.")
 	failureDesc   = perServer("last_failure_timestamp_seconds", "When a delivery to a server last failed.")
 )
+
+func newOutcomeCounter(metrics prometheus.Registerer, name, help string) *prometheus.CounterVec {
+	options := prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "federation", Name: name, Help: help}
+	return promauto.With(metrics).NewCounterVec(options, []string{"outcome"})
+}
 
 func perServer(name, help string) *prometheus.Desc {
 	return prometheus.NewDesc("grapevine_federation_server_"+name, help+" Only for those with the most followers and the largest backlog.", []string{"server"}, nil)

@@ -139,17 +139,17 @@ func (c remoteAccounts) checkMove(ctx context.Context, old social.User, uri stri
 }
 
 // sendMove tells the servers of a member's followers of the move, unless it was cancelled.
-func (c community) sendMove(ctx context.Context, j job, a attempt) error {
+func (c outbox) sendMove(ctx context.Context, j job, a attempt) error {
 	found, err := c.users.GetMany(ctx, []string{j.Actor, j.Subject})
 	if err != nil || len(found) < 2 || found[0].MovedTo != j.Subject {
 		return err
 	}
 	move := c.relationTo(j, "Move", a.created, c.actorURI(j.Actor), c.followersURI(j.Actor))
 	move["target"] = c.userURI(found[1])
-	if err := c.toRelays(ctx, "move", literal(j.Actor, move)); err != nil {
+	if err := c.broadcaster.toRelays(ctx, "move", literal(j.Actor, move)); err != nil {
 		return err
 	}
-	return c.broadcast(ctx, audience{followersOf: []string{j.Actor}}, "move", literal(j.Actor, move))
+	return c.broadcaster.broadcast(ctx, audience{followersOf: []string{j.Actor}}, "move", literal(j.Actor, move))
 }
 
 // move applies the actor's Move.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 )
@@ -11,8 +12,23 @@ import (
 // A member's job reads the rows as they are now, and queues the deliveries that make other servers agree
 // with them. Its context reads from all owners.
 
+// outbox turns what members and moderators have done into deliveries.
+type outbox struct {
+	*scope
+	posts       *posts.Service
+	accounts    remoteAccounts
+	renderer    renderer
+	broadcaster broadcaster
+}
+
+func (c outbox) within(s *scope) outbox {
+	c.scope, c.broadcaster = s, broadcaster{s}
+	c.accounts, c.renderer = c.accounts.within(s), c.renderer.within(s)
+	return c
+}
+
 // send makes an attempt at a member's job.
-func (c community) send(ctx context.Context, j job, a attempt) error {
+func (c outbox) send(ctx context.Context, j job, a attempt) error {
 	switch j.Kind {
 	case schema.SendPost, schema.SendEdit, schema.SendTally:
 		return c.sendPost(ctx, j)
@@ -38,14 +54,12 @@ func (c community) send(ctx context.Context, j job, a attempt) error {
 		return c.sendProfile(ctx, j, a)
 	case schema.SendMove:
 		return c.sendMove(ctx, j, a)
-	case schema.EndFollows:
-		return c.endBlockedFollows(ctx, j.Actor)
 	case schema.SendAccountEnded:
 		deletion := c.activity("Delete", j.Actor, c.actorURI(j.Actor)+"#delete", c.actorURI(j.Actor), activitypub.Public)
 		if j.Relays {
-			return c.toRelays(ctx, "delete", literal(j.Actor, deletion))
+			return c.broadcaster.toRelays(ctx, "delete", literal(j.Actor, deletion))
 		}
-		return c.broadcast(ctx, audience{accounts: j.To, inboxes: j.Inboxes}, "delete", literal(j.Actor, deletion))
+		return c.broadcaster.broadcast(ctx, audience{accounts: j.To, inboxes: j.Inboxes}, "delete", literal(j.Actor, deletion))
 	}
 	return fmt.Errorf("%w: job of the kind %q", schema.ErrMalformed, j.Kind)
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // sendPost sends a new post or repost, or the current version of a post.
-func (c community) sendPost(ctx context.Context, j job) error {
+func (c outbox) sendPost(ctx context.Context, j job) error {
 	p, err := c.posts.Inspect(ctx, j.Subject)
 	switch {
 	case isRefusal(err) && j.Kind == schema.SendPost:
@@ -61,12 +61,12 @@ func (c community) sendPost(ctx context.Context, j job) error {
 	return c.requestQuote(ctx, p)
 }
 
-func (c community) broadcastCreate(ctx context.Context, to audience, p social.Post) error {
-	return c.broadcast(ctx, to, p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID})
+func (c outbox) broadcastCreate(ctx context.Context, to audience, p social.Post) error {
+	return c.broadcaster.broadcast(ctx, to, p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID})
 }
 
-func (c community) broadcastUpdate(ctx context.Context, to audience, p social.Post) error {
-	return c.broadcast(ctx, to, "update "+p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: p.UpdatedAt()})
+func (c outbox) broadcastUpdate(ctx context.Context, to audience, p social.Post) error {
+	return c.broadcaster.broadcast(ctx, to, "update "+p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: p.UpdatedAt()})
 }
 
 func isOnHostOf(a account, addresses []string) bool {
@@ -78,7 +78,7 @@ func isOnHostOf(a account, addresses []string) bool {
 
 // sendMentions turns addresses in a post into mentions, and sends the post to their servers. If only some
 // servers answer, the other addresses get a job of their own.
-func (c community) sendMentions(ctx context.Context, j job, a attempt) error {
+func (c outbox) sendMentions(ctx context.Context, j job, a attempt) error {
 	found, failure := c.accounts.accountsAt(ctx, j.To, 2*delivery.Timeout)
 	if failure != nil && len(found) == 0 && !a.isLast {
 		return failure
@@ -120,12 +120,12 @@ func (c community) sendMentions(ctx context.Context, j job, a attempt) error {
 
 // audienceOf returns who gets a version of a member's post. It first records those who are not followers,
 // so that they learn of its deletion.
-func (c community) audienceOf(ctx context.Context, p social.Post, kind schema.JobKind, group string) (audience, error) {
-	parent, err := c.related(ctx, p, p.ReplyTo)
+func (c outbox) audienceOf(ctx context.Context, p social.Post, kind schema.JobKind, group string) (audience, error) {
+	parent, err := c.renderer.related(ctx, p, p.ReplyTo)
 	if err != nil {
 		return audience{}, err
 	}
-	quoted, err := c.related(ctx, p, p.Quote)
+	quoted, err := c.renderer.related(ctx, p, p.Quote)
 	if err != nil {
 		return audience{}, err
 	}
@@ -145,7 +145,7 @@ func (c community) audienceOf(ctx context.Context, p social.Post, kind schema.Jo
 		}
 	}
 	if p.Visibility.Open() && kind == schema.SendEdit {
-		_, former, err := c.formerFollowers(ctx, p.Author, p.ID)
+		_, former, err := c.broadcaster.formerFollowers(ctx, p.Author, p.ID)
 		if named = append(named, former...); err != nil {
 			return audience{}, err
 		}
@@ -162,11 +162,11 @@ func (c community) audienceOf(ctx context.Context, p social.Post, kind schema.Jo
 	if p.Visibility.Open() && kind != schema.SendPost && !isDetached { // the reader of a private post may no longer be a follower
 		to.readersOf = p.ID
 	}
-	return to, c.addReaders(ctx, p.ID, to.accounts)
+	return to, c.broadcaster.addReaders(ctx, p.ID, to.accounts)
 }
 
-func (c community) sendRepost(ctx context.Context, j job, p social.Post) error {
-	activity, author, err := c.announce(ctx, p)
+func (c outbox) sendRepost(ctx context.Context, j job, p social.Post) error {
+	activity, author, err := c.renderer.announce(ctx, p)
 	if err != nil {
 		return err
 	}
@@ -174,15 +174,15 @@ func (c community) sendRepost(ctx context.Context, j job, p social.Post) error {
 	if p.Visibility.Open() && social.IsRemote(author) {
 		s.To = []string{author}
 	}
-	if err := c.addReaders(ctx, p.ID, s.To); err != nil {
+	if err := c.broadcaster.addReaders(ctx, p.ID, s.To); err != nil {
 		return err
 	}
 	return c.begin(ctx, j, s, activity)
 }
 
 // sendDeletion deletes a post on other servers.
-func (c community) sendDeletion(ctx context.Context, j job) error {
-	switch _, err := c.sent(ctx, j.Actor, schema.SendPost, j.Subject); {
+func (c outbox) sendDeletion(ctx context.Context, j job) error {
+	switch _, err := c.broadcaster.sent(ctx, j.Actor, schema.SendPost, j.Subject); {
 	case err == nil: // a repost through a node that did not know yet that the community federates
 		return c.undo(ctx, job{Actor: j.Actor, Kind: schema.SendPost, Subject: j.Subject, Ended: true})
 	case !isRefusal(err):
@@ -191,13 +191,13 @@ func (c community) sendDeletion(ctx context.Context, j job) error {
 	id := c.postURI(j.Subject)
 	deletion := c.activity("Delete", j.Actor, id+"#delete", doc{"id": id, "type": "Tombstone"}, activitypub.Public)
 	if j.Relays {
-		return c.toRelays(ctx, "delete "+j.Subject, literal(j.Actor, deletion))
+		return c.broadcaster.toRelays(ctx, "delete "+j.Subject, literal(j.Actor, deletion))
 	}
 	return c.retract(ctx, j, sent{To: j.To, Followers: j.Followers}, "delete "+j.Subject, deletion)
 }
 
 // sendVote sends a member's choices to the author of a remote poll, one activity each.
-func (c community) sendVote(ctx context.Context, j job) error {
+func (c outbox) sendVote(ctx context.Context, j job) error {
 	p, author, err := c.remotePost(ctx, j.Subject)
 	if err != nil || p.Poll == nil {
 		return err
@@ -209,7 +209,7 @@ func (c community) sendVote(ctx context.Context, j job) error {
 	for _, choice := range schema.Choices(rows[0], p.Poll.Revision) {
 		id := fmt.Sprintf("%s/votes/%s/%s%d", c.actorURI(j.Actor), p.ID, p.Poll.Revision, choice)
 		vote := doc{"id": id, "type": "Note", "name": p.Poll.Options[choice].Text, "attributedTo": c.actorURI(j.Actor), "inReplyTo": p.Origin.URI, "to": []string{author.Origin.URI}}
-		if err := c.deliverTo(ctx, author, j.Actor, id, c.activity("Create", j.Actor, id+"/activity", vote, author.Origin.URI)); err != nil {
+		if err := c.broadcaster.deliverTo(ctx, author, j.Actor, id, c.activity("Create", j.Actor, id+"/activity", vote, author.Origin.URI)); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // sendPin adds a post to the member's featured collection on the followers' servers, or removes it.
-func (c community) sendPin(ctx context.Context, j job, a attempt) error {
+func (c outbox) sendPin(ctx context.Context, j job, a attempt) error {
 	p, err := c.posts.Inspect(ctx, j.Subject)
 	if err != nil || p.LocalOnly || !p.Visibility.Open() {
 		return err
@@ -25,22 +25,22 @@ func (c community) sendPin(ctx context.Context, j job, a attempt) error {
 	}
 	activity := c.relationTo(j, kind, a.created, c.postURI(p.ID), c.followersURI(j.Actor))
 	activity["target"] = c.featuredURI(j.Actor)
-	return c.broadcast(ctx, audience{followersOf: []string{j.Actor}}, "pin "+p.ID, literal(j.Actor, activity))
+	return c.broadcaster.broadcast(ctx, audience{followersOf: []string{j.Actor}}, "pin "+p.ID, literal(j.Actor, activity))
 }
 
 // sendProfile sends a member's profile, unless it is the one that was sent last. A change of its limits goes to
 // every server that has something of the member.
-func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
-	u, err := c.publicUser(ctx, j.Actor)
+func (c outbox) sendProfile(ctx context.Context, j job, a attempt) error {
+	u, err := c.renderer.publicUser(ctx, j.Actor)
 	if err != nil {
 		return err
 	}
-	actor, err := c.actor(ctx, u)
+	actor, err := c.renderer.actor(ctx, u)
 	if err != nil {
 		return err
 	}
 	version := sent{ID: fmt.Sprintf("%x", sha256.Sum256(schema.Document(actor))), Limits: limitsOf(u)}
-	last, err := c.sent(ctx, j.Actor, j.Kind, "")
+	last, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, "")
 	if unlessRefused(err) != nil || last.ID == version.ID {
 		return err
 	}
@@ -56,7 +56,7 @@ func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
 	}
 	update := c.activity("Update", j.Actor, fmt.Sprintf("%s#updates/%d", c.actorURI(j.Actor), a.created), actor, activitypub.Public)
 	update["published"], actor["updated"] = timestamp(a.created.Time()), timestamp(a.created.Time())
-	if err := cmp.Or(c.toRelays(ctx, "profile", literal(j.Actor, update)), c.broadcast(ctx, to, "profile", literal(j.Actor, update))); err != nil {
+	if err := cmp.Or(c.broadcaster.toRelays(ctx, "profile", literal(j.Actor, update)), c.broadcaster.broadcast(ctx, to, "profile", literal(j.Actor, update))); err != nil {
 		return err
 	}
 	return record(version)

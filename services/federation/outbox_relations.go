@@ -17,7 +17,7 @@ import (
 // Likes, follows, blocks and reposts can be undone. What was sent is kept, because the Undo must repeat it.
 
 // since returns when a row was put, or 0 if it does not exist.
-func (c community) since(ctx context.Context, k store.Key) (hlc.Timestamp, error) {
+func (c outbox) since(ctx context.Context, k store.Key) (hlc.Timestamp, error) {
 	rows, err := c.rows.GetMany(ctx, []store.Key{k})
 	if err != nil || !rows[0].Exists() {
 		return 0, err
@@ -33,7 +33,7 @@ func (u uris) relationTo(j job, kind string, at hlc.Timestamp, object, account s
 	return u.activity(kind, j.Actor, fmt.Sprintf("%s/%s/%s/%d", u.actorURI(j.Actor), pathOf(kind), j.Subject, at), object, account)
 }
 
-func (c community) sendLike(ctx context.Context, j job) error {
+func (c outbox) sendLike(ctx context.Context, j job) error {
 	at, err := c.since(ctx, schema.Liked(j.Actor, j.Subject))
 	if err != nil || at == 0 {
 		return c.undoUnless(ctx, j, err)
@@ -54,7 +54,7 @@ func (c community) sendLike(ctx context.Context, j job) error {
 }
 
 // remotePost returns a stored remote post and its author.
-func (c community) remotePost(ctx context.Context, id string) (social.Post, account, error) {
+func (c outbox) remotePost(ctx context.Context, id string) (social.Post, account, error) {
 	p, err := c.posts.Inspect(ctx, id)
 	if err != nil {
 		return p, account{}, err
@@ -63,13 +63,13 @@ func (c community) remotePost(ctx context.Context, id string) (social.Post, acco
 	return p, author, err
 }
 
-func (c community) sendFollow(ctx context.Context, j job) error {
+func (c outbox) sendFollow(ctx context.Context, j job) error {
 	if j.Undone != "" {
 		return c.forgetUndone(ctx, j)
 	}
 	follows, asked, err := c.followState(ctx, j.Actor, j.Subject)
 	if follows {
-		if _, err := c.sent(ctx, j.Actor, j.Kind, j.Subject); !isRefusal(err) {
+		if _, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject); !isRefusal(err) {
 			return err
 		}
 		// One side of a split has undone the request that the other got accepted.
@@ -83,9 +83,9 @@ func (c community) sendFollow(ctx context.Context, j job) error {
 
 // forgetUndone removes the record of a Follow that was undone, until all nodes are reachable. The other side of a
 // split may have recorded it too, and fan-out would then not notice if the follow has outlived its Undo.
-func (c community) forgetUndone(ctx context.Context, j job) error {
+func (c outbox) forgetUndone(ctx context.Context, j job) error {
 	isSteady := c.cfg.Steady()
-	s, err := c.sent(ctx, j.Actor, j.Kind, j.Subject)
+	s, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject)
 	if err == nil && s.ID == j.Undone {
 		err = c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove})
 	}
@@ -95,7 +95,7 @@ func (c community) forgetUndone(ctx context.Context, j job) error {
 	return missing{errMayBeElsewhere}
 }
 
-func (c community) sendBlock(ctx context.Context, j job) error {
+func (c outbox) sendBlock(ctx context.Context, j job) error {
 	at, err := c.since(ctx, schema.Block(j.Actor, j.Subject))
 	if err != nil || at == 0 {
 		return c.undoUnless(ctx, j, err)
@@ -103,7 +103,7 @@ func (c community) sendBlock(ctx context.Context, j job) error {
 	return c.sendRelation(ctx, j, "Block", at)
 }
 
-func (c community) sendRelation(ctx context.Context, j job, kind string, at hlc.Timestamp) error {
+func (c outbox) sendRelation(ctx context.Context, j job, kind string, at hlc.Timestamp) error {
 	other, err := c.stored(ctx, j.Subject)
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func (c community) sendRelation(ctx context.Context, j job, kind string, at hlc.
 type sent = schema.SentActivity
 
 // sent returns the activity that a member's job has sent, or NotFound.
-func (c community) sent(ctx context.Context, member string, kind schema.JobKind, subject string) (sent, error) {
+func (c broadcaster) sent(ctx context.Context, member string, kind schema.JobKind, subject string) (sent, error) {
 	rows, err := c.rows.GetMany(consistency.Everyone(ctx), []store.Key{schema.Sent(member, kind, subject)})
 	switch {
 	case err != nil:
@@ -138,20 +138,20 @@ func audienceOfSent(member string, s sent) audience {
 
 // retract delivers the Delete or Undo of what was sent. If that went to followers, it is the job's post, and
 // former ones may have it too.
-func (c community) retract(ctx context.Context, j job, s sent, topic string, activity doc) (err error) {
+func (c outbox) retract(ctx context.Context, j job, s sent, topic string, activity doc) (err error) {
 	to := audienceOfSent(j.Actor, s)
 	if s.Followers {
-		if to.inboxes, _, err = c.formerFollowers(ctx, j.Actor, j.Subject); err != nil {
+		if to.inboxes, _, err = c.broadcaster.formerFollowers(ctx, j.Actor, j.Subject); err != nil {
 			return err
 		}
 	}
-	return c.broadcast(ctx, to, topic, literal(j.Actor, activity))
+	return c.broadcaster.broadcast(ctx, to, topic, literal(j.Actor, activity))
 }
 
 // begin sends an activity that can be undone. It is recorded first, so that it is never sent without an Undo.
-func (c community) begin(ctx context.Context, j job, s sent, activity doc) error {
+func (c outbox) begin(ctx context.Context, j job, s sent, activity doc) error {
 	s.ID, s.Activity = fmt.Sprint(activity["id"]), schema.Document(activity)
-	last, err := c.sent(ctx, j.Actor, j.Kind, j.Subject)
+	last, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject)
 	if unlessRefused(err) == nil && last.ID != s.ID {
 		err = c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Put, Value: schema.Document(s)})
 	}
@@ -162,11 +162,11 @@ func (c community) begin(ctx context.Context, j job, s sent, activity doc) error
 	if j.Kind == schema.SendPost {
 		d.Shows = j.Subject
 	}
-	return c.broadcast(ctx, audienceOfSent(j.Actor, s), topicOf(j), d)
+	return c.broadcaster.broadcast(ctx, audienceOfSent(j.Actor, s), topicOf(j), d)
 }
 
 // undoUnless is undo, unless reading the state has failed.
-func (c community) undoUnless(ctx context.Context, j job, err error) error {
+func (c outbox) undoUnless(ctx context.Context, j job, err error) error {
 	if err != nil {
 		return err
 	}
@@ -174,8 +174,8 @@ func (c community) undoUnless(ctx context.Context, j job, err error) error {
 }
 
 // undo sends the Undo of what begin has sent for a job, if anything.
-func (c community) undo(ctx context.Context, j job) error {
-	s, err := c.sent(ctx, j.Actor, j.Kind, j.Subject)
+func (c outbox) undo(ctx context.Context, j job) error {
+	s, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject)
 	if err != nil {
 		return unlessRefused(err)
 	}
@@ -204,7 +204,7 @@ func (c community) undo(ctx context.Context, j job) error {
 
 // hasEnded reports whether the missing action of a job was removed. Unless fan-out has seen that, it may
 // only be late, and an Undo cannot be taken back. Then all owners must lack it.
-func (c community) hasEnded(ctx context.Context, j job) (bool, error) {
+func (c outbox) hasEnded(ctx context.Context, j job) (bool, error) {
 	if j.Ended {
 		return true, nil
 	}

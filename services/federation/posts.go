@@ -98,7 +98,7 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 	}
 	for _, referred := range []social.Post{parent, quoted} {
 		if referred.ID != "" {
-			err = errors.Join(err, c.addReaderOf(ctx, referred, author.ID))
+			err = errors.Join(err, c.broadcaster.addReaderOf(ctx, referred, author.ID))
 		}
 	}
 	if parentErr != nil && p.ReplyTo == "" {
@@ -169,7 +169,7 @@ func (c community) fetchPost(ctx context.Context, uri string, how arrival) (soci
 }
 
 // addReaders records that remote accounts have one of the members' posts.
-func (c community) addReaders(ctx context.Context, post string, users []string) error {
+func (c broadcaster) addReaders(ctx context.Context, post string, users []string) error {
 	keys := make([]store.Key, len(users))
 	for i, user := range users {
 		keys[i] = schema.RemoteReader(post, user)
@@ -191,7 +191,7 @@ func (c community) addReaders(ctx context.Context, post string, users []string) 
 }
 
 // addReaderOf records that a remote account has a post, if that is a member's.
-func (c community) addReaderOf(ctx context.Context, p social.Post, user string) error {
+func (c broadcaster) addReaderOf(ctx context.Context, p social.Post, user string) error {
 	if p.Origin != nil {
 		return nil
 	}

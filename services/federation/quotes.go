@@ -108,7 +108,7 @@ func (in inbound) answerRequest(ctx context.Context, prefix string, refersTo fun
 	if kind == "Accept" {
 		answer["result"] = in.approvalURI(target.ID, prefix+p.ID)
 	}
-	return in.deliverTo(ctx, in.actor, target.Author, prefix+"quote "+in.activity.Instrument.ID, answer)
+	return in.broadcaster.deliverTo(ctx, in.actor, target.Author, prefix+"quote "+in.activity.Instrument.ID, answer)
 }
 
 // approvalOf returns the identifier under which a quote is listed by its authorization.
@@ -166,7 +166,7 @@ func (c community) withdrawApproval(ctx context.Context, author, uri string) err
 }
 
 // requestQuote asks the author of the remote post that a member's post quotes for an authorization.
-func (c community) requestQuote(ctx context.Context, p social.Post) error {
+func (c outbox) requestQuote(ctx context.Context, p social.Post) error {
 	quoted, err := c.posts.Inspect(ctx, p.Quote)
 	if err != nil || quoted.Origin == nil || p.QuoteApproval != "" {
 		return err
@@ -178,7 +178,7 @@ func (c community) requestQuote(ctx context.Context, p social.Post) error {
 	if _, err := c.posts.Get(ctx, as(author.ID), p.ID); err != nil {
 		return err // the request would show the post to someone who may not see it
 	}
-	note, err := c.note(ctx, p)
+	note, err := c.renderer.note(ctx, p)
 	if err != nil {
 		return err
 	}
@@ -186,14 +186,14 @@ func (c community) requestQuote(ctx context.Context, p social.Post) error {
 	request["instrument"] = note
 	d := literal(p.Author, request)
 	d.Shows = p.ID
-	if err := c.addReaders(ctx, p.ID, []string{author.ID}); err != nil {
+	if err := c.broadcaster.addReaders(ctx, p.ID, []string{author.ID}); err != nil {
 		return err
 	}
-	return c.broadcast(ctx, audience{accounts: []string{author.ID}}, "quote "+p.ID, d)
+	return c.broadcaster.broadcast(ctx, audience{accounts: []string{author.ID}}, "quote "+p.ID, d)
 }
 
 // approval returns the authorization to quote a member's post in another.
-func (c community) approval(quoted, quote social.Post) doc {
+func (c renderer) approval(quoted, quote social.Post) doc {
 	return doc{
 		"id": c.approvalURI(quoted.ID, quote.ID), "type": "QuoteAuthorization", "attributedTo": c.actorURI(quoted.Author),
 		"interactingObject": c.objectURI(quote), "interactionTarget": c.postURI(quoted.ID),
@@ -201,16 +201,16 @@ func (c community) approval(quoted, quote social.Post) doc {
 }
 
 // sendRevocation deletes an authorization on the servers that have the quote.
-func (c community) sendRevocation(ctx context.Context, j job) error {
+func (c outbox) sendRevocation(ctx context.Context, j job) error {
 	quotedID, quoteID, _ := strings.Cut(j.Subject, " ")
 	quote, err := c.posts.Inspect(ctx, quoteID)
 	if err != nil {
 		return err
 	}
-	deletion := c.activity("Delete", j.Actor, c.approvalURI(quotedID, quoteID)+"#delete", c.approval(social.Post{ID: quotedID, Author: j.Actor}, quote))
+	deletion := c.activity("Delete", j.Actor, c.approvalURI(quotedID, quoteID)+"#delete", c.renderer.approval(social.Post{ID: quotedID, Author: j.Actor}, quote))
 	to := audience{accounts: []string{quote.Author}}
 	if quote.Visibility.Open() {
 		deletion["to"], to.followersOf = []string{activitypub.Public}, []string{j.Actor, quote.Author}
 	}
-	return c.broadcast(ctx, to, "revocation "+quoteID, literal(j.Actor, deletion))
+	return c.broadcaster.broadcast(ctx, to, "revocation "+quoteID, literal(j.Actor, deletion))
 }

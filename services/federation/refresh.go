@@ -162,7 +162,7 @@ func (r *refresher) mayRefresh(what subject, when occasion) bool {
 func (c community) fetchProfile(ctx context.Context, a account, part string) error {
 	switch part {
 	case schema.FollowAgain:
-		return c.followAgain(ctx, a)
+		return c.outbox.followAgain(ctx, a)
 	case schema.OnlyTotals:
 		return c.accounts.fetchTotals(ctx, a)
 	}

@@ -185,7 +185,7 @@ func (in inbound) mark(ctx context.Context) (_ string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return p.ID, in.addReaderOf(ctx, p, in.actor.ID)
+	return p.ID, in.broadcaster.addReaderOf(ctx, p, in.actor.ID)
 }
 
 // announced returns the post in the object of an Announce, which a group wraps in its Create.

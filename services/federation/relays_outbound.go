@@ -13,7 +13,7 @@ import (
 func wantsPosts(r relay) bool { return !r.Unfollowed }
 
 // toRelays queues a member's public activity for the relays. It replaces pending ones with the same topic.
-func (c community) toRelays(ctx context.Context, topic string, d schema.ActivityDelivery) error {
+func (c broadcaster) toRelays(ctx context.Context, topic string, d schema.ActivityDelivery) error {
 	relays, err := c.acceptedRelays(ctx, wantsPosts)
 	var writes []store.Write
 	for _, r := range relays {
@@ -32,7 +32,7 @@ func (c community) toRelays(ctx context.Context, topic string, d schema.Activity
 
 // announceTo returns the delivery of a new post to a LitePub relay. As in Pleroma, it is not addressed to the
 // public: Activity-Relay would drop it as a repost.
-func (c community) announceTo(r relay, post string) schema.ActivityDelivery {
+func (c broadcaster) announceTo(r relay, post string) schema.ActivityDelivery {
 	instance := c.actorURI(social.Operators)
 	announce := c.activity("Announce", social.Operators, instance+"/announces/"+post, c.postURI(post), c.followersURI(social.Operators), r.Actor)
 	announce["published"] = timestamp(social.TimeOf(post))
@@ -42,7 +42,7 @@ func (c community) announceTo(r relay, post string) schema.ActivityDelivery {
 }
 
 // relayPost sends a member's new or changed post to the relays, if it belongs in public timelines.
-func (c community) relayPost(ctx context.Context, p social.Post, isUpdate bool) error {
+func (c outbox) relayPost(ctx context.Context, p social.Post, isUpdate bool) error {
 	if len(c.Federation.Relays()) == 0 || p.Visibility != social.Public || p.LocalOnly {
 		return nil
 	}
@@ -51,13 +51,13 @@ func (c community) relayPost(ctx context.Context, p social.Post, isUpdate bool) 
 	case err != nil || author.Standing == social.Silenced:
 		return unlessRefused(err)
 	case isUpdate:
-		return c.toRelays(ctx, "update "+p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: p.UpdatedAt()})
+		return c.broadcaster.toRelays(ctx, "update "+p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: p.UpdatedAt()})
 	}
-	return c.toRelays(ctx, p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID})
+	return c.broadcaster.toRelays(ctx, p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID})
 }
 
 // checkRelay refuses a delivery for a relay that has been removed since, or wants nothing any more.
-func (c community) checkRelay(ctx context.Context, d schema.ActivityDelivery) error {
+func (c deliverer) checkRelay(ctx context.Context, d schema.ActivityDelivery) error {
 	if d.Relay == "" {
 		return nil
 	}

@@ -1,19 +1,56 @@
 package federation
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"grapevine/services/content/emoji"
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
+	"grapevine/store/memo"
 )
 
 // doc is a document for other servers.
 type doc = map[string]any
+
+// renderer builds what other servers are shown of members: their actors, posts and followers.
+type renderer struct {
+	*scope
+	keys  *keyring
+	posts *posts.Service
+	media Media
+	emoji func() *emoji.Set
+
+	rendered        memo.Table[rendered]
+	remoteFollowers *memo.Memo[[]string]
+	followerIndexes memo.Table[followerIndex]
+}
+
+func newRenderer(cfg fullConfig, keys *keyring) renderer {
+	readFollowers := func(ctx context.Context, member string) ([]string, error) {
+		return readRemoteFollowers(ctx, cfg.Rows, member)
+	}
+	return renderer{
+		keys: keys, posts: cfg.Posts, media: cfg.Media, emoji: cfg.Emoji,
+		rendered:        memo.NewTable(cfg.Cache, "activitypub_documents", rendered.size),
+		followerIndexes: memo.NewTable(cfg.Cache, "follower_hosts", followerIndex.size),
+		remoteFollowers: memo.New(cfg.Cache, memo.Func[[]string]{
+			Name: "remote_followers", Compute: memo.Each(readFollowers),
+			Size: func(ids []string) int { return 48 * len(ids) },
+		}),
+	}
+}
+
+func (c renderer) within(s *scope) renderer {
+	c.scope = s
+	return c
+}
 
 // encode returns the JSON of a document, with the context that defines its names.
 func encode(d doc) []byte {

@@ -12,7 +12,7 @@ import (
 
 // publicUser returns an account by id or @name. Of a suspended one it returns only what identifies it, because
 // other servers need its key to believe the suspension.
-func (c community) publicUser(ctx context.Context, ref string) (social.User, error) {
+func (c renderer) publicUser(ctx context.Context, ref string) (social.User, error) {
 	u, err := c.users.Find(ctx, ref)
 	if social.KindOf(err) != social.NotFound {
 		return u, err
@@ -28,7 +28,7 @@ func (c community) publicUser(ctx context.Context, ref string) (social.User, err
 }
 
 // keyHolder returns the part of an actor that other servers need to check its signatures.
-func (c community) keyHolder(ctx context.Context, u social.User) (doc, error) {
+func (c renderer) keyHolder(ctx context.Context, u social.User) (doc, error) {
 	key, err := c.keys.of(ctx, u.ID, c.Foreign)
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (c community) keyHolder(ctx context.Context, u social.User) (doc, error) {
 }
 
 // actor returns the document of a member or, for social.Operators, of the instance actor.
-func (c community) actor(ctx context.Context, u social.User) (doc, error) {
+func (c renderer) actor(ctx context.Context, u social.User) (doc, error) {
 	d, err := c.keyHolder(ctx, u)
 	if err != nil || u.ID == social.Operators {
 		return d, err

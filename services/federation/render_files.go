@@ -13,11 +13,11 @@ import (
 // attachments returns the files of a member's post in forms that other servers accept. originals has a line with
 // the URL of each file that loses more than resolution on the way. It is not the post's page, which
 // the recipients of a private post cannot open.
-func (c community) attachments(ctx context.Context, p social.Post) (all []doc, originals string) {
+func (c renderer) attachments(ctx context.Context, p social.Post) (all []doc, originals string) {
 	all = []doc{}
 	for _, m := range p.Media {
 		if m.FrameRate == 0 && strings.HasPrefix(m.Type, "video/") { // earlier builds did not measure it
-			m.FrameRate = c.cfg.Media.FrameRate(ctx, m.ID)
+			m.FrameRate = c.media.FrameRate(ctx, m.ID)
 		}
 		sent, isWhole := fitted(m)
 		if sent.URL != "" {
@@ -47,7 +47,7 @@ func fitted(m social.Media) (_ social.Media, isWhole bool) {
 	return social.Media{URL: m.PreviewURL, Description: m.Description, BlurHash: m.BlurHash, Focus: m.Focus}, false
 }
 
-func (c community) attachment(m social.Media) doc {
+func (c renderer) attachment(m social.Media) doc {
 	a := doc{"type": "Document", "url": c.base + m.URL}
 	for name, value := range (doc{"mediaType": m.Type, "name": m.Description, "blurhash": m.BlurHash, "width": m.Width, "height": m.Height}) {
 		if value != "" && value != 0 {
@@ -68,7 +68,7 @@ func (c community) attachment(m social.Media) doc {
 
 // fittedURLs returns the URLs at which other servers get uploaded pictures, given their paths. One whose
 // row cannot be read is sent as it is.
-func (c community) fittedURLs(ctx context.Context, use rendition.Use, paths ...string) []string {
+func (c renderer) fittedURLs(ctx context.Context, use rendition.Use, paths ...string) []string {
 	urls, keys := make([]string, len(paths)), make([]store.Key, len(paths))
 	for i, path := range paths {
 		urls[i], keys[i] = c.base+path, schema.File(social.MediaOf(path))
@@ -83,8 +83,8 @@ func (c community) fittedURLs(ctx context.Context, use rendition.Use, paths ...s
 }
 
 // emojiTags returns the tags for the custom emoji in some texts.
-func (c community) emojiTags(ctx context.Context, texts ...string) []doc {
-	tags, used := []doc{}, c.cfg.Emoji().In(texts...)
+func (c renderer) emojiTags(ctx context.Context, texts ...string) []doc {
+	tags, used := []doc{}, c.emoji().In(texts...)
 	if len(used) == 0 {
 		return tags
 	}

@@ -28,7 +28,7 @@ func (u uris) address(p social.Post, accounts []string) (to, cc []string) {
 
 // related returns the parent or the quoted post of a member's post. It is the zero post if that is gone,
 // or if the post would reveal it to people who may not see it.
-func (c community) related(ctx context.Context, p social.Post, id string) (social.Post, error) {
+func (c renderer) related(ctx context.Context, p social.Post, id string) (social.Post, error) {
 	if id == "" {
 		return social.Post{}, nil
 	}
@@ -52,7 +52,7 @@ func addressees(p, parent social.Post) []string {
 }
 
 // note returns the document of a member's post.
-func (c community) note(ctx context.Context, p social.Post) (doc, error) {
+func (c renderer) note(ctx context.Context, p social.Post) (doc, error) {
 	parent, err := c.related(ctx, p, p.ReplyTo)
 	if err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 }
 
 // addQuote adds a quote to the document of a post, and returns the URL of the quoted post's page.
-func (c community) addQuote(d doc, p, quoted social.Post, author string) string {
+func (c renderer) addQuote(d doc, p, quoted social.Post, author string) string {
 	uri := c.objectURI(quoted)
 	d["quote"], d["quoteUri"], d["_misskey_quote"] = uri, uri, uri
 	if quoted.Origin == nil {
@@ -138,7 +138,7 @@ func (c community) addQuote(d doc, p, quoted social.Post, author string) string 
 	return quoted.Origin.URL
 }
 
-func (c community) interactionPolicy(p social.Post, mentioned []string) doc {
+func (c renderer) interactionPolicy(p social.Post, mentioned []string) doc {
 	allowed := c.actorURI(p.Author)
 	switch {
 	case !p.Visibility.Open():
@@ -159,7 +159,7 @@ func (c community) interactionPolicy(p social.Post, mentioned []string) doc {
 }
 
 // addPoll turns the document of a post with a poll into a Question, with the current votes.
-func (c community) addPoll(ctx context.Context, d doc, p social.Post) error {
+func (c renderer) addPoll(ctx context.Context, d doc, p social.Post) error {
 	if p.Poll == nil {
 		return nil
 	}
@@ -196,7 +196,7 @@ func wrap(note doc, version hlc.Timestamp) doc {
 }
 
 // announce returns the activity of a member's repost, and the id of the original's author.
-func (c community) announce(ctx context.Context, p social.Post) (doc, string, error) {
+func (c renderer) announce(ctx context.Context, p social.Post) (doc, string, error) {
 	original, err := c.posts.Inspect(ctx, p.RepostOf)
 	if err != nil {
 		return nil, "", err

@@ -23,14 +23,14 @@ func (r rendered) size() int { return 1024 + 2*len(r.JSON) }
 // render returns one form of a post's document from the cache, or else from build. The caller has read the post
 // and checked who may see it, so a deletion or an edit takes effect at once. Polls are not cached, since their
 // votes are not part of the post, nor are private posts with recipients, whom the author may block at any time.
-func (s *Service) render(p social.Post, form string, build func() (Document, error)) (Document, error) {
-	key, now := p.ID+" "+form, s.cfg.Now()
-	if r, _ := s.rendered.Get(key); r.until.After(now) && reflect.DeepEqual(r.post, p) {
+func (c renderer) render(p social.Post, form string, build func() (Document, error)) (Document, error) {
+	key, now := p.ID+" "+form, c.cfg.Now()
+	if r, _ := c.rendered.Get(key); r.until.After(now) && reflect.DeepEqual(r.post, p) {
 		return r.Document, nil
 	}
 	d, err := build()
 	if err == nil && p.Poll == nil && p.RepostOf == "" && (p.Visibility.Open() || len(p.Recipients()) == 0) {
-		s.rendered.Put(key, rendered{d, p, now.Add(renderedAge)})
+		c.rendered.Put(key, rendered{d, p, now.Add(renderedAge)})
 	}
 	return d, err
 }

@@ -35,7 +35,7 @@ func (c community) acceptReply(ctx context.Context, author account, parent socia
 	approval := c.approvalURI(parent.ID, replyPrefix+id)
 	accept := c.activity("Accept", parent.Author, approval+"/accept", doc{"id": o.ID, "type": o.Type}, author.Origin.URI)
 	accept["result"] = approval
-	return c.deliverTo(ctx, author, parent.Author, "reply "+id, accept)
+	return c.broadcaster.deliverTo(ctx, author, parent.Author, "reply "+id, accept)
 }
 
 // replyRequest answers a request to reply to a member's post.
@@ -52,7 +52,7 @@ func (r Reader) replyApproval(ctx context.Context, parent social.Post, id string
 	if isRefusal(err) || err == nil && (reply.ReplyTo != parent.ID || reply.Origin == nil || isDetached) {
 		err = social.Errorf(social.NotFound, "there is no such reply")
 	}
-	d := r.approval(parent, reply)
+	d := r.renderer.approval(parent, reply)
 	d["id"], d["type"] = r.approvalURI(parent.ID, replyPrefix+id), "ReplyAuthorization"
 	document, err := public(d, err)
 	document.Private = !parent.Visibility.Open() || !reply.Visibility.Open()

@@ -14,7 +14,7 @@ import (
 const maxReportComment = 5000
 
 // sendReport passes a report on to the server of the account that it is about. The instance actor signs it.
-func (c community) sendReport(ctx context.Context, about account, j job) error {
+func (c outbox) sendReport(ctx context.Context, about account, j job) error {
 	r, err := schema.DecodeDocumentValue[schema.ForwardedReport](j.Activity)
 	if err != nil {
 		return err

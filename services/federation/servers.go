@@ -73,7 +73,7 @@ func (c remoteAccounts) noteServer(ctx context.Context, a account, received bool
 
 // holdBack returns notBefore for a delivery to a server that has asked for a pause or is down, and a refusal
 // once the delivery has waited too long for one that is down. It lets one through now and then, as a probe.
-func (c community) holdBack(s server, a attempt) error {
+func (c deliverer) holdBack(s server, a attempt) error {
 	now := c.cfg.Now()
 	isOverdue := now.Sub(a.created.Time()) >= maxPending
 	if until := c.paused.expiry(s.host); until.After(now) && !isOverdue {
@@ -84,7 +84,7 @@ func (c community) holdBack(s server, a attempt) error {
 	}
 	next := earliest(s.LastFailure, now).Add(probeInterval)
 	if !next.After(now) || schema.TimeOf(s.row, schema.FieldLastReceived).After(s.LastFailure) {
-		if c.recent.add("probe "+s.host, now, 2*delivery.Timeout) {
+		if c.probed.add(s.host, now, 2*delivery.Timeout) {
 			return nil
 		}
 		next = now.Add(2 * delivery.Timeout) // another is the probe
@@ -97,7 +97,7 @@ func (c community) holdBack(s server, a attempt) error {
 
 // recordOutcome returns the mutation that records the outcome of a request to a server's inbox, if that is due.
 // date is that of its reply, or zero.
-func (c community) recordOutcome(s server, failure error, date time.Time) []store.Mutation {
+func (c deliverer) recordOutcome(s server, failure error, date time.Time) []store.Mutation {
 	h, now := s.Health, c.cfg.Now().UTC().Truncate(time.Second)
 	last := h.LastSuccess
 	if failure == nil {

@@ -26,8 +26,8 @@ type followerIndex struct {
 
 func (x followerIndex) size() int { return 200 * len(x.ids) }
 
-func (s *Service) readRemoteFollowers(ctx context.Context, member string) (ids []string, _ error) {
-	c, followers := scope{rows: s.cfg.Rows}, schema.RemoteAccounts(schema.FamilyFollower, member, "", chunk)
+func readRemoteFollowers(ctx context.Context, rows store.Rows, member string) (ids []string, _ error) {
+	c, followers := scope{rows: rows}, schema.RemoteAccounts(schema.FamilyFollower, member, "", chunk)
 	err := c.pages(ctx, followers, func(page []store.Entry) error {
 		ids = append(ids, schema.Others(page)...)
 		return nil
@@ -36,7 +36,7 @@ func (s *Service) readRemoteFollowers(ctx context.Context, member string) (ids [
 }
 
 // indexFollowers returns the index of a member's remote followers, given their ids. It reads only those that are new.
-func (c community) indexFollowers(ctx context.Context, member string, ids []string) (followerIndex, error) {
+func (c renderer) indexFollowers(ctx context.Context, member string, ids []string) (followerIndex, error) {
 	last, _ := c.followerIndexes.Get(member)
 	if slices.Equal(last.ids, ids) {
 		return last, nil
@@ -60,7 +60,7 @@ func (c community) indexFollowers(ctx context.Context, member string, ids []stri
 
 // followersOn returns the URIs of those of a member's remote followers that are on a host. It leaves out the ones
 // whose follow is about to be ended.
-func (c community) followersOn(ctx context.Context, member, host string, ids []string) (uris []string, _ error) {
+func (c renderer) followersOn(ctx context.Context, member, host string, ids []string) (uris []string, _ error) {
 	x, err := c.indexFollowers(ctx, member, ids)
 	if err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func (c community) followersOn(ctx context.Context, member, host string, ids []s
 
 // syncHeader returns the header for a followers-only delivery to a host. There is none if some followers cannot be
 // read, so that they do not delay what is sent to the others.
-func (c community) syncHeader(ctx context.Context, member, host string) []activitypub.Header {
+func (c renderer) syncHeader(ctx context.Context, member, host string) []activitypub.Header {
 	ids, err := c.remoteFollowers.Get(ctx, member)
 	if err != nil || len(ids) > maxSynchronized {
 		return nil
@@ -111,10 +111,10 @@ func (r Reader) Followers(ctx context.Context, user string) (Document, error) {
 	if _, err := r.rows.GetMany(consistency.Majority(ctx), []store.Key{schema.User(u.ID)}); err != nil {
 		return Document{}, errIncomplete
 	}
-	ids, err := r.readRemoteFollowers(consistency.Everyone(ctx), u.ID)
+	ids, err := readRemoteFollowers(consistency.Everyone(ctx), r.rows, u.ID)
 	var uris []string
 	if err == nil {
-		uris, err = r.followersOn(ctx, u.ID, activitypub.Host(signer.Origin.URI), ids)
+		uris, err = r.renderer.followersOn(ctx, u.ID, activitypub.Host(signer.Origin.URI), ids)
 	}
 	if err != nil {
 		return Document{}, errIncomplete
