@@ -77,13 +77,13 @@ func (in inbound) createOrUpdate(ctx context.Context) error {
 		}
 		// The edit of an old post that is new here must not put it at the top of timelines.
 		isCreate := in.activity.Is("Create")
-		p, err := in.storePost(ctx, o, arrival{created: isCreate, fetched: !isCreate && in.cfg.Now().Sub(o.Published) > editedAge})
+		p, err := in.remotePosts.storePost(ctx, o, arrival{created: isCreate, fetched: !isCreate && in.cfg.Now().Sub(o.Published) > editedAge})
 		if err != nil {
 			return err
 		}
 		return in.forward(ctx, p)
 	case (o.Type == "" || o.IsPost()) && activitypub.SameOrigin(o.ID, in.actor.Origin.URI):
-		p, _, err := in.fetchPost(ctx, o.ID, arrival{fetched: in.activity.Is("Update")})
+		p, _, err := in.remotePosts.fetchPost(ctx, o.ID, arrival{fetched: in.activity.Is("Update")})
 		if err != nil {
 			return err
 		}
@@ -94,7 +94,7 @@ func (in inbound) createOrUpdate(ctx context.Context) error {
 
 // vote applies a post that has only a name, which is an option of the member's poll that it replies to.
 func (in inbound) vote(ctx context.Context) error {
-	p, err := in.knownPost(ctx, in.object.InReplyTo)
+	p, err := in.remotePosts.knownPost(ctx, in.object.InReplyTo)
 	if err == nil {
 		err = in.posts.AddChoice(ctx, as(in.actor.ID), p.ID, in.object.Name)
 	}
@@ -112,7 +112,7 @@ func (in inbound) passedOn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, _, err = in.briefly(ctx, referenceTimeout).refreshPost(ctx, uri, 0)
+	_, _, err = in.remotePosts.briefly(ctx, referenceTimeout).refreshPost(ctx, uri, 0)
 	if errors.Is(err, errMissing) && in.object.Is("Delete") && p.Visibility.Open() {
 		return in.posts.Retract(ctx, p.Author, uri)
 	}
@@ -143,7 +143,7 @@ func (in inbound) remove(ctx context.Context) error {
 	case !activitypub.SameOrigin(uri, in.actor.Origin.URI):
 		return nil
 	default:
-		return errors.Join(in.withdrawApproval(ctx, in.actor.ID, uri), in.retractAndForward(ctx, uri))
+		return errors.Join(in.remotePosts.withdrawApproval(ctx, in.actor.ID, uri), in.retractAndForward(ctx, uri))
 	}
 }
 
@@ -169,7 +169,7 @@ func (in inbound) feature(ctx context.Context) error {
 // awaited returns a post without which the activity cannot be applied. If its server is slow, a job
 // fetches it, so that the actor's other activities need not wait. This one is then retried.
 func (in inbound) awaited(ctx context.Context, uri string) (social.Post, error) {
-	p, err := in.referred(ctx, uri, 0)
+	p, err := in.remotePosts.referred(ctx, uri, 0)
 	if errors.Is(err, errSlow) && in.recent.add("post "+uri, in.cfg.Now(), time.Hour) {
 		err = cmp.Or(in.queue(ctx, job{Actor: in.actor.ID, Kind: schema.FetchPost, Subject: uri}), err)
 	}

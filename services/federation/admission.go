@@ -18,21 +18,18 @@ const (
 	reportsPerHour                  = 60
 	// Jobs that wait for their turn. Above busyBacklog, a server may have only its equal share of that.
 	serverBacklog, busyBacklog, fullBacklog = 1000, 5000, 20_000
-	// Keys that are fetched at once.
-	keyFetchesOfSite, maxKeyFetches = 32, 256
 )
 
 // admission keeps one server from crowding out other servers and members.
 type admission struct {
-	requests, keyFetches shares
-	activities, reports  *ratelimit.Limiter
-	backlog              delivery.Backlog
+	requests            shares
+	activities, reports *ratelimit.Limiter
+	backlog             delivery.Backlog
 }
 
 func newAdmission(maxRequests int) *admission {
 	return &admission{
 		requests:   shares{each: max(maxRequests/4, 1), all: max(maxRequests, 1), what: "requests"},
-		keyFetches: shares{each: keyFetchesOfSite, all: maxKeyFetches, what: "keys to fetch"},
 		activities: ratelimit.New(activityBurst, activityInterval, "this server sends too many activities"),
 		reports:    ratelimit.New(reportsPerHour, time.Hour/reportsPerHour, "this server sends too many reports"),
 	}

@@ -46,7 +46,7 @@ func (c fetcher) items(ctx context.Context, collection *activitypub.Object, orig
 }
 
 // fetchOutbox fetches the recent and the pinned posts of an account.
-func (c community) fetchOutbox(ctx context.Context, a account) error {
+func (c remotePosts) fetchOutbox(ctx context.Context, a account) error {
 	// own returns the account's post in an item of one of its collections.
 	own := func(ctx context.Context, item *activitypub.Object) (p social.Post, err error) {
 		if item.Type == "" && activitypub.SameOrigin(item.ID, a.Origin.URI) {
@@ -81,7 +81,7 @@ func (c community) fetchOutbox(ctx context.Context, a account) error {
 }
 
 // setPins makes the pinned posts of a remote account match a list, which begins with the latest pin.
-func (c community) setPins(ctx context.Context, user string, featured []string) error {
+func (c remotePosts) setPins(ctx context.Context, user string, featured []string) error {
 	pinned, err := c.posts.Pinned(ctx, social.Identity{}, user, social.PostFilter{}, social.PageRequest{Limit: social.MaxPage})
 	for _, p := range pinned.Items {
 		if i := slices.Index(featured, p.ID); i >= 0 {

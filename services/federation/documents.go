@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
@@ -33,20 +34,23 @@ type Document struct {
 
 // Reader serves the documents that one request may see.
 type Reader struct {
-	community
-	request activitypub.Request
+	*scope
+	posts    *posts.Service
+	verifier verifier
+	renderer renderer
+	request  activitypub.Request
 }
 
 // Reader returns the reader for a request. It fails with Forbidden if the request says that it comes
 // from a server that the community does not federate with.
 func (s *Service) Reader(ctx context.Context, r activitypub.Request) (Reader, error) {
-	c, err := s.open(ctx)
+	c, err := s.Remote.open(ctx)
 	if err == nil && r.IsSigned() {
 		if signature, _ := r.Signature(c.Domain, s.cfg.Now()); social.KindOf(c.admit(signature.KeyID)) == social.Forbidden {
 			err = c.admit(signature.KeyID)
 		}
 	}
-	return Reader{c, r}, err
+	return Reader{c, s.cfg.Posts, s.verifier.within(c), s.renderer.within(c), r}, err
 }
 
 // viewer returns who asks. That is a visitor unless the community requires signed fetches.
@@ -64,7 +68,7 @@ func (r Reader) requester(ctx context.Context) (account, error) {
 	if err != nil {
 		return account{}, unauthenticated("this is served only to signed requests: %v", err)
 	}
-	signer, err := r.signer(ctx, signature, "")
+	signer, err := r.verifier.signer(ctx, signature, "")
 	if err == nil && signer.Standing.Hidden() {
 		err = social.Errorf(social.Forbidden, "the account is %s here", signer.Standing)
 	}

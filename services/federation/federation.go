@@ -5,17 +5,14 @@ package federation
 
 import (
 	"context"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/services/content/emoji"
 	"grapevine/services/content/posts"
 	"grapevine/services/moderation/policy"
-	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
 	"grapevine/store"
-	"grapevine/store/memo"
 )
 
 // Config holds what a Service needs besides its Remote. Only AtLeader, DoubtsTime and Metrics are optional.
@@ -51,17 +48,17 @@ type Moderation interface {
 // Service is one node's part in federation. It is safe for concurrent use.
 type Service struct {
 	*Remote
-	cfg       fullConfig
-	renderer  renderer
-	outbox    outbox
-	deliverer deliverer
+	cfg         fullConfig
+	verifier    verifier
+	remotePosts remotePosts
+	resolver    resolver
+	renderer    renderer
+	outbox      outbox
+	deliverer   deliverer
 
-	admission   *admission
-	fetchedKeys memo.Table[fetchedKey]
-	keyFetches  flights // by the key's ID
+	admission *admission
 
-	resolves *ratelimit.Limiter // of members' lookups
-	recent   recent             // what was fetched or queued lately
+	recent recent // what was fetched or queued lately
 
 	turns [1024]chan struct{} // locks for Attempt, by slot
 
@@ -72,10 +69,9 @@ type Service struct {
 func New(remote *Remote, config Config) *Service {
 	cfg := fullConfig{remote.cfg, config}
 	s := &Service{
-		Remote: remote, cfg: cfg, resolves: ratelimit.New(300, time.Second, "too many lookups on other servers"),
-		admission:   newAdmission(cfg.MaxInbox),
-		fetchedKeys: memo.NewTable(cfg.Cache, "fetched_keys", fetchedKey.size),
-		received:    newOutcomeCounter(cfg.Metrics, "inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
+		Remote: remote, cfg: cfg,
+		admission: newAdmission(cfg.MaxInbox),
+		received:  newOutcomeCounter(cfg.Metrics, "inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
 	}
 	for i := range s.turns {
 		s.turns[i] = make(chan struct{}, 1)
@@ -83,6 +79,8 @@ func New(remote *Remote, config Config) *Service {
 	s.renderer = newRenderer(cfg, remote.keys)
 	s.outbox = outbox{posts: cfg.Posts, accounts: remote.accounts, renderer: s.renderer}
 	s.deliverer = newDeliverer(cfg, remote, s.renderer)
+	s.verifier, s.remotePosts = newVerifier(remote), newRemotePosts(cfg, remote)
+	s.resolver = newResolver(cfg, remote, s.remotePosts)
 	if cfg.Metrics != nil {
 		cfg.Metrics.MustRegister(&survey{Service: s})
 	}
@@ -97,6 +95,8 @@ type community struct {
 	posts       *posts.Service
 	fetcher     fetcher
 	accounts    remoteAccounts
+	verifier    verifier
+	remotePosts remotePosts
 	renderer    renderer
 	broadcaster broadcaster
 	outbox      outbox
@@ -116,6 +116,8 @@ func (s *Service) open(ctx context.Context) (community, error) {
 func (s *Service) within(c *scope) community {
 	return community{
 		Service: s, scope: c, cfg: &s.cfg, posts: s.cfg.Posts, fetcher: s.fetcher.within(c), accounts: s.accounts.within(c),
+		verifier:    s.verifier.within(c),
+		remotePosts: s.remotePosts.within(c),
 		renderer:    s.renderer.within(c),
 		broadcaster: broadcaster{c},
 		outbox:      s.outbox.within(c),
@@ -139,11 +141,4 @@ func unlessRefused(err error) error {
 		return nil
 	}
 	return err
-}
-
-// briefly limits the wait for other servers, as fetcher.briefly does.
-func (c community) briefly(ctx context.Context, wait time.Duration) community {
-	c.fetcher = c.fetcher.briefly(ctx, wait)
-	c.accounts.fetcher = c.fetcher
-	return c
 }

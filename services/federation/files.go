@@ -121,7 +121,7 @@ func isUnclear(m social.Media) bool {
 
 // receiveWithFiles stores or updates a post. A new one waits briefly for its unclear files, so that apps get
 // it right the first time. A job examines those that take longer, and those that an edit adds.
-func (c community) receiveWithFiles(ctx context.Context, r posts.RemotePost) (social.Post, error) {
+func (c remotePosts) receiveWithFiles(ctx context.Context, r posts.RemotePost) (social.Post, error) {
 	var unclear []*schema.RemoteFile
 	for i, f := range r.Files {
 		if isUnclear(f.Media) {
@@ -145,9 +145,9 @@ func (c community) receiveWithFiles(ctx context.Context, r posts.RemotePost) (so
 }
 
 // examineBriefly examines the files of a post that is not stored yet, unless its server has lately been slow to send some.
-func (c community) examineBriefly(ctx context.Context, r posts.RemotePost, files []*schema.RemoteFile) {
-	slow, wait := "slow files "+r.Origin.Domain, time.Until(c.fetcher.briefly(ctx, filesWait).fetchUntil)
-	if wait <= 0 || c.recent.expiry(slow).After(c.cfg.Now()) {
+func (c remotePosts) examineBriefly(ctx context.Context, r posts.RemotePost, files []*schema.RemoteFile) {
+	wait := time.Until(c.fetcher.briefly(ctx, filesWait).fetchUntil)
+	if wait <= 0 || c.slowFiles.expiry(r.Origin.Domain).After(c.cfg.Now()) {
 		return
 	}
 	if _, err := c.posts.ByURI(ctx, r.Origin.URI); social.KindOf(err) != social.NotFound || errors.Is(err, posts.ErrDeleted) {
@@ -155,14 +155,14 @@ func (c community) examineBriefly(ctx context.Context, r posts.RemotePost, files
 	}
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	if c.cfg.Media.Examine(waiting, r.Author, files); waiting.Err() != nil {
-		c.recent.add(slow, c.cfg.Now(), slowAge)
+	if c.media.Examine(waiting, r.Author, files); waiting.Err() != nil {
+		c.slowFiles.add(r.Origin.Domain, c.cfg.Now(), slowAge)
 	}
 }
 
 // examineFiles examines the unclear files of a stored post. It is retried while some are being downloaded, so it
 // never holds up the account's other fetches.
-func (c community) examineFiles(ctx context.Context, id string) (again error) {
+func (c remotePosts) examineFiles(ctx context.Context, id string) (again error) {
 	p, err := c.posts.Inspect(ctx, id)
 	if err != nil {
 		return err
@@ -171,7 +171,7 @@ func (c community) examineFiles(ctx context.Context, id string) (again error) {
 		if !isUnclear(m) {
 			continue
 		}
-		if err := unlessRefused(c.cfg.Media.ExamineStored(ctx, m.ID)); err != nil {
+		if err := unlessRefused(c.media.ExamineStored(ctx, m.ID)); err != nil {
 			again = unreachable(err.Error(), 0)
 		}
 	}

@@ -87,7 +87,7 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 			return errIgnored // there is nothing to delete, and no key to fetch
 		}
 	}
-	signer, err := c.signer(ctx, signature, a.Actor)
+	signer, err := c.verifier.signer(ctx, signature, a.Actor)
 	if err != nil {
 		return err
 	}

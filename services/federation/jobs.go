@@ -138,11 +138,11 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 	case schema.CheckMove:
 		return c.accounts.applyMove(ctx, actor, j.Subject, false)
 	case schema.FetchMedia:
-		return c.examineFiles(ctx, j.Subject)
+		return c.remotePosts.examineFiles(ctx, j.Subject)
 	case schema.SendReport:
 		return c.outbox.sendReport(ctx, actor, j)
 	case schema.ReleasePost:
-		return c.release(ctx, j.Activity)
+		return c.remotePosts.release(ctx, j.Activity)
 	case schema.ReceiveActivity:
 		err := c.process(ctx, actor, j.Activity)
 		if social.KindOf(err) == social.NotFound && bytes.Contains(j.Activity, []byte(c.base+PathPrefix)) {
@@ -159,16 +159,16 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 		if j.Once && !c.recent.add("refreshed "+j.Subject, c.cfg.Now(), postRefresh.every/2) { // each node may ask
 			return nil
 		}
-		_, _, err := c.fetchPost(ctx, j.Subject, arrival{fetched: !j.Forwarded, depth: j.Depth})
+		_, _, err := c.remotePosts.fetchPost(ctx, j.Subject, arrival{fetched: !j.Forwarded, depth: j.Depth})
 		return err
 	case schema.FetchRelayed, schema.RefreshRelayed, schema.CheckRelayed:
-		return c.fetchRelayed(ctx, actor, j)
+		return c.remotePosts.fetchRelayed(ctx, actor, j)
 	case schema.FetchThread:
-		return c.fetchThread(ctx, j.Subject)
+		return c.remotePosts.fetchThread(ctx, j.Subject)
 	case schema.FetchProfile:
 		return c.fetchProfile(ctx, actor, j.Subject)
 	case schema.FetchOutbox:
-		return c.fetchOutbox(ctx, actor)
+		return c.remotePosts.fetchOutbox(ctx, actor)
 	}
 	return fmt.Errorf("%w: job of the kind %q", schema.ErrMalformed, j.Kind)
 }

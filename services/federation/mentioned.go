@@ -46,7 +46,7 @@ func (m mentions) names() map[string]string {
 
 // mentionsOf finds the accounts in a post's tags and, unless it is for everyone, the members in its audience.
 // An account that cannot be fetched in time is left out.
-func (c community) mentionsOf(ctx context.Context, o *activitypub.Object, v social.Visibility) (mentions, error) {
+func (c remotePosts) mentionsOf(ctx context.Context, o *activitypub.Object, v social.Visibility) (mentions, error) {
 	m := mentions{byLink: map[string]social.User{}}
 	c = c.briefly(ctx, mentionTimeout)
 	tags := slices.DeleteFunc(slices.Clone(o.Tags), func(t activitypub.Tag) bool { return t.Type != "Mention" })
@@ -96,7 +96,7 @@ func (u uris) isMemberLink(uri string) bool {
 }
 
 // mentioned returns the member or the remote account with a URI.
-func (c community) mentioned(ctx context.Context, uri string) (social.User, error) {
+func (c remotePosts) mentioned(ctx context.Context, uri string) (social.User, error) {
 	if name, ok := strings.CutPrefix(uri, c.base+"/@"); ok || c.memberOf(uri) != "" {
 		return c.users.Get(ctx, cmp.Or(c.memberOf(uri), "@"+name))
 	}

@@ -39,7 +39,7 @@ func (s *Service) SetAliases(ctx context.Context, who social.Identity, ref strin
 			uris = append(uris, alias)
 		}
 	}
-	return c.changeMember(ctx, u.ID, schema.Aliases(&uris))
+	return s.changeMember(ctx, u.ID, schema.Aliases(&uris))
 }
 
 // Move marks the account of the authenticated user, whom ref must name, as moved, and has its followers follow the
@@ -62,7 +62,7 @@ func (s *Service) Move(ctx context.Context, who social.Identity, ref string, m s
 	if err != nil {
 		return u, err
 	}
-	return c.changeMember(ctx, u.ID, schema.Text(schema.FieldMovedTo, target.ID),
+	return s.changeMember(ctx, u.ID, schema.Text(schema.FieldMovedTo, target.ID),
 		job{Actor: u.ID, Kind: schema.SendMove, Subject: target.ID}.Put(), job{Actor: u.ID, Kind: schema.MoveFollowers, Subject: target.ID}.Put())
 }
 
@@ -73,29 +73,31 @@ func (s *Service) CancelMove(ctx context.Context, who social.Identity, ref strin
 	if err != nil {
 		return u, err
 	}
-	return s.with(s.cfg.Rules.KnownFederation()).changeMember(ctx, u.ID, schema.Text(schema.FieldMovedTo, ""))
+	return s.changeMember(ctx, u.ID, schema.Text(schema.FieldMovedTo, ""))
 }
 
-// openFor is open for a request of a member about the own account, which asks other servers.
-func (s *Service) openFor(ctx context.Context, who social.Identity, ref string) (c community, u social.User, err error) {
-	if u, err = s.cfg.Users.Own(ctx, who, ref); err == nil {
-		c, err = s.open(ctx)
+// openFor returns the resolver for a request of a member about the own account, which asks other servers.
+func (s *Service) openFor(ctx context.Context, who social.Identity, ref string) (resolver, social.User, error) {
+	u, err := s.cfg.Users.Own(ctx, who, ref)
+	if err != nil {
+		return resolver{}, u, err
 	}
+	c, err := s.Remote.open(ctx)
 	if err == nil {
-		err = s.resolves.Take(s.cfg.Now(), u.ID)
+		err = s.resolver.limit.Take(s.cfg.Now(), u.ID)
 	}
-	return c, u, err
+	return s.resolver.within(c), u, err
 }
 
-func (c community) changeMember(ctx context.Context, id string, field store.FieldValue, further ...store.Mutation) (social.User, error) {
-	if err := consistency.WriteEverywhere(ctx, c.rows, store.Write{Mutations: append(further, schema.Set(schema.User(id), field))}); err != nil {
+func (s *Service) changeMember(ctx context.Context, id string, field store.FieldValue, further ...store.Mutation) (social.User, error) {
+	if err := consistency.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Mutations: append(further, schema.Set(schema.User(id), field))}); err != nil {
 		return social.User{}, fmt.Errorf("change user %s: %w", id, err)
 	}
-	return c.users.Get(ctx, id)
+	return s.cfg.Users.Get(ctx, id)
 }
 
 // otherAccount returns the account at an address or a URL that a member has typed into a field.
-func (c community) otherAccount(ctx context.Context, member social.User, field, query string) (u social.User, _ error) {
+func (c resolver) otherAccount(ctx context.Context, member social.User, field, query string) (u social.User, _ error) {
 	if query = strings.TrimSpace(query); !IsResolvable(query) {
 		return u, social.InvalidField(field, "%.100q must be an address such as @ada@example.org, or the https URL of an account", query)
 	}

@@ -33,8 +33,41 @@ type arrival struct {
 	created  bool // it came in its Create, so its totals are its first
 }
 
+// remotePosts fetches and stores the posts of other servers, with the posts and accounts that they refer to.
+type remotePosts struct {
+	*scope
+	posts       *posts.Service
+	media       Media
+	moderation  Moderation
+	fetcher     fetcher
+	accounts    remoteAccounts
+	broadcaster broadcaster
+
+	slowFiles *recent // domains whose files a new post does not wait for
+}
+
+func newRemotePosts(cfg fullConfig, remote *Remote) remotePosts {
+	return remotePosts{
+		posts: cfg.Posts, media: cfg.Media, moderation: cfg.Moderation,
+		fetcher: remote.fetcher, accounts: remote.accounts, slowFiles: new(recent),
+	}
+}
+
+func (c remotePosts) within(s *scope) remotePosts {
+	c.scope, c.broadcaster = s, broadcaster{s}
+	c.fetcher, c.accounts = c.fetcher.within(s), c.accounts.within(s)
+	return c
+}
+
+// briefly limits the wait for other servers, as fetcher.briefly does.
+func (c remotePosts) briefly(ctx context.Context, wait time.Duration) remotePosts {
+	c.fetcher = c.fetcher.briefly(ctx, wait)
+	c.accounts.fetcher = c.fetcher
+	return c
+}
+
 // storePost stores or updates a post that came from its own server.
-func (c community) storePost(ctx context.Context, o *activitypub.Object, how arrival) (social.Post, error) {
+func (c remotePosts) storePost(ctx context.Context, o *activitypub.Object, how arrival) (social.Post, error) {
 	if !o.IsPost() || !activitypub.SameOrigin(o.ID, o.Author) {
 		return social.Post{}, social.Errorf(social.NotFound, "%.100q is not a post by an account of its server", o.ID)
 	}
@@ -108,7 +141,7 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 }
 
 // checkWanted refuses a private post that no member can read.
-func (c community) checkWanted(ctx context.Context, author account, p social.Post) error {
+func (c remotePosts) checkWanted(ctx context.Context, author account, p social.Post) error {
 	switch {
 	case p.Visibility.Open() || slices.ContainsFunc(p.Mentions, isMember):
 		return nil
@@ -125,7 +158,7 @@ func (c community) checkWanted(ctx context.Context, author account, p social.Pos
 
 // knownPost returns the post with a URI, of a member or not, without fetching. Nobody on another server
 // can refer to a local-only post.
-func (c community) knownPost(ctx context.Context, uri string) (social.Post, error) {
+func (c remotePosts) knownPost(ctx context.Context, uri string) (social.Post, error) {
 	id := c.ownPost(uri)
 	if id == "" {
 		return c.posts.ByURI(ctx, uri)
@@ -139,7 +172,7 @@ func (c community) knownPost(ctx context.Context, uri string) (social.Post, erro
 
 // admittedPost is knownPost for a server that the community federates with. mayFetch is set if the post is
 // not stored, but that server may have it.
-func (c community) admittedPost(ctx context.Context, uri string) (p social.Post, mayFetch bool, err error) {
+func (c remotePosts) admittedPost(ctx context.Context, uri string) (p social.Post, mayFetch bool, err error) {
 	isOwn := c.ownPost(uri) != ""
 	if err := c.admit(uri); err != nil && !isOwn {
 		return p, false, err
@@ -149,12 +182,12 @@ func (c community) admittedPost(ctx context.Context, uri string) (p social.Post,
 }
 
 // refreshPost is fetchPost for a post that nobody has delivered.
-func (c community) refreshPost(ctx context.Context, uri string, depth int) (social.Post, *activitypub.Object, error) {
+func (c remotePosts) refreshPost(ctx context.Context, uri string, depth int) (social.Post, *activitypub.Object, error) {
 	return c.fetchPost(ctx, uri, arrival{fetched: true, depth: depth})
 }
 
 // fetchPost fetches a post and stores it, or deletes it if its server says that it is gone.
-func (c community) fetchPost(ctx context.Context, uri string, how arrival) (social.Post, *activitypub.Object, error) {
+func (c remotePosts) fetchPost(ctx context.Context, uri string, how arrival) (social.Post, *activitypub.Object, error) {
 	o, err := c.fetcher.fetch(ctx, uri)
 	if errors.Is(err, errGone) {
 		if p, unknown := c.posts.ByURI(ctx, uri); unknown == nil {

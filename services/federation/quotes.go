@@ -20,7 +20,7 @@ const quoteRequestSuffix = "/quote-request"
 
 // quotedBy returns the post that a remote post quotes with consent, or the zero post. revoked says that
 // it has no consent, as opposed to one that cannot be checked now.
-func (c community) quotedBy(ctx context.Context, o *activitypub.Object, p social.Post, depth int) (quoted social.Post, revoked bool, err error) {
+func (c remotePosts) quotedBy(ctx context.Context, o *activitypub.Object, p social.Post, depth int) (quoted social.Post, revoked bool, err error) {
 	if o.Quote.Of == "" || o.Quote.Of == o.ID {
 		return quoted, false, nil
 	}
@@ -45,7 +45,7 @@ func (c community) quotedBy(ctx context.Context, o *activitypub.Object, p social
 
 // quoteLinks returns the URLs under which a remote post may link to the post that it quotes, with consent or not.
 // They are unknown if that post is not stored.
-func (c community) quoteLinks(ctx context.Context, o *activitypub.Object, quoted social.Post) []string {
+func (c remotePosts) quoteLinks(ctx context.Context, o *activitypub.Object, quoted social.Post) []string {
 	if o.Quote.Of != "" && quoted.ID == "" {
 		quoted, _ = c.knownPost(ctx, o.Quote.Of) // without it, the link is recognized by its host
 	}
@@ -61,7 +61,7 @@ func (c community) quoteLinks(ctx context.Context, o *activitypub.Object, quoted
 }
 
 // checkApproval fails unless the author of a remote post has authorized a quote of it.
-func (c community) checkApproval(ctx context.Context, approval, quote string, quoted social.Post) error {
+func (c remotePosts) checkApproval(ctx context.Context, approval, quote string, quoted social.Post) error {
 	if activitypub.SameOrigin(approval, quoted.Origin.URI) {
 		o, err := c.fetcher.fetch(ctx, approval)
 		if err != nil || o.Is("QuoteAuthorization") && schema.IsAccountAt(quoted.Author, o.Author) && o.Quoting == quote && o.Quoted == quoted.Origin.URI {
@@ -82,7 +82,7 @@ func (in inbound) quoteRequest(ctx context.Context) error {
 // answerRequest stores the post that asks to quote or answer a member's, and accepts if it then refers to that.
 // prefix tells the URIs of the two kinds of authorization apart.
 func (in inbound) answerRequest(ctx context.Context, prefix string, refersTo func(social.Post) string) error {
-	target, err := in.knownPost(ctx, in.object.ID)
+	target, err := in.remotePosts.knownPost(ctx, in.object.ID)
 	if err != nil || target.Origin != nil || !activitypub.SameOrigin(in.activity.Instrument.Ref(), in.actor.Origin.URI) {
 		return err
 	}
@@ -91,9 +91,9 @@ func (in inbound) answerRequest(ctx context.Context, prefix string, refersTo fun
 	}
 	var p social.Post
 	if o := in.activity.Instrument; in.owns(o) {
-		p, err = in.storePost(ctx, o, arrival{})
+		p, err = in.remotePosts.storePost(ctx, o, arrival{})
 	} else {
-		p, _, err = in.refreshPost(ctx, o.ID, 0)
+		p, _, err = in.remotePosts.refreshPost(ctx, o.ID, 0)
 	}
 	if err == nil {
 		p, err = in.posts.Inspect(ctx, p.ID)
@@ -115,7 +115,7 @@ func (in inbound) answerRequest(ctx context.Context, prefix string, refersTo fun
 func approvalOf(uri string) string { return "approval " + uri }
 
 // listApproved lists a quote under the authorization that a remote account has given, whose deletion revokes it.
-func (c community) listApproved(ctx context.Context, author, approval, quote string) error {
+func (c remotePosts) listApproved(ctx context.Context, author, approval, quote string) error {
 	return c.write(ctx, store.Mutation{Key: schema.Alias(author, approvalOf(approval)), Op: store.Put, Value: []byte(quote)})
 }
 
@@ -142,7 +142,7 @@ func (in inbound) quoteAnswered(ctx context.Context, id string) error {
 	if rows[0].Exists() { // its Delete came first
 		return in.posts.DetachQuote(ctx, id, quoted.ID)
 	}
-	if err := in.listApproved(ctx, in.actor.ID, approval, id); err != nil {
+	if err := in.remotePosts.listApproved(ctx, in.actor.ID, approval, id); err != nil {
 		return err
 	}
 	if err := in.posts.ApproveQuote(ctx, id, approval); err != nil {
@@ -152,7 +152,7 @@ func (in inbound) quoteAnswered(ctx context.Context, id string) error {
 }
 
 // withdrawApproval detaches the quote that a remote account had authorized with a URI, if there is one.
-func (c community) withdrawApproval(ctx context.Context, author, uri string) error {
+func (c remotePosts) withdrawApproval(ctx context.Context, author, uri string) error {
 	rows, err := consistency.GetConfirmed(ctx, c.rows, schema.Alias(author, approvalOf(uri)))
 	if err != nil || !rows[0].Exists() {
 		return err

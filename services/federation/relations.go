@@ -165,9 +165,9 @@ func (in inbound) mark(ctx context.Context) (_ string, err error) {
 	var p social.Post
 	switch o := announced(in.object); {
 	case in.activity.Is("Like"):
-		p, err = in.knownPost(ctx, o.Ref())
+		p, err = in.remotePosts.knownPost(ctx, o.Ref())
 	case in.owns(o):
-		p, err = in.storePost(ctx, o, arrival{fetched: true})
+		p, err = in.remotePosts.storePost(ctx, o, arrival{fetched: true})
 	case o != nil && (o.Type == "" || o.IsPost()):
 		p, err = in.awaited(ctx, o.ID)
 	default:
@@ -275,7 +275,7 @@ func (in inbound) targetOf(ctx context.Context, a *activitypub.Object) (received
 	if !a.Is("Like", "Announce") {
 		return received{Type: a.Type, Target: in.memberOf(target)}, nil
 	}
-	p, err := in.knownPost(ctx, target)
+	p, err := in.remotePosts.knownPost(ctx, target)
 	return received{Type: a.Type, Target: p.ID}, err
 }
 

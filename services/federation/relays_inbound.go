@@ -209,7 +209,7 @@ func routeRelayed(j job) delivery.Route {
 }
 
 // fetchRelayed makes the community agree with the origin of a post that a relay has named.
-func (c community) fetchRelayed(ctx context.Context, from account, j job) error {
+func (c remotePosts) fetchRelayed(ctx context.Context, from account, j job) error {
 	if accepted, err := c.acceptedRelays(ctx, from.speaksFor); err != nil || len(accepted) == 0 {
 		return cmp.Or(err, errLeftRelay)
 	}

@@ -66,7 +66,7 @@ func (in inbound) flag(ctx context.Context) error {
 // flaggedPost returns a member's post that the actor's server may report. Moderators get a copy, so a direct one
 // must have a recipient there.
 func (in inbound) flaggedPost(ctx context.Context, uri string) (social.Post, error) {
-	p, err := in.knownPost(ctx, uri)
+	p, err := in.remotePosts.knownPost(ctx, uri)
 	if err != nil || p.Visibility != social.Direct {
 		return p, err
 	}

@@ -7,7 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -35,6 +37,33 @@ func (c remoteAccounts) lookUp(ctx context.Context, wait time.Duration, do func(
 	return err
 }
 
+// resolver finds the account or the post that a member has named by an address or a URL.
+type resolver struct {
+	*scope
+	posts       *posts.Service
+	fetcher     fetcher
+	refresher   *refresher
+	accounts    remoteAccounts
+	remotePosts remotePosts
+
+	limit      *ratelimit.Limiter // for each member
+	backfilled *recent            // accounts whose posts were asked for lately
+}
+
+func newResolver(cfg fullConfig, remote *Remote, p remotePosts) resolver {
+	return resolver{
+		posts: cfg.Posts, fetcher: remote.fetcher, refresher: remote.refresher, accounts: remote.accounts,
+		remotePosts: p,
+		limit:       ratelimit.New(300, time.Second, "too many lookups on other servers"), backfilled: new(recent),
+	}
+}
+
+func (c resolver) within(s *scope) resolver {
+	c.scope, c.fetcher = s, c.fetcher.within(s)
+	c.accounts, c.remotePosts = c.accounts.within(s), c.remotePosts.within(s)
+	return c
+}
+
 // IsResolvable reports whether a search query is an address or an https URL.
 func IsResolvable(query string) bool {
 	_, isAddress := text.Address(query)
@@ -50,15 +79,21 @@ func (s *Service) Resolve(ctx context.Context, who social.Identity, query string
 	if !IsResolvable(query) {
 		return found, social.InvalidField("q", "must be an address such as @ada@example.org, or an https URL")
 	}
-	c, err := s.open(ctx)
-	if err == nil {
-		err = s.resolves.Take(time.Now(), who.User)
+	c, err := s.Remote.open(ctx)
+	if err != nil {
+		return found, err
 	}
+	return s.resolver.within(c).search(ctx, who, query)
+}
+
+// search is Resolve for a valid query.
+func (c resolver) search(ctx context.Context, who social.Identity, query string) (found social.Resolved, _ error) {
+	err := c.limit.Take(time.Now(), who.User)
 	if err != nil {
 		return found, err
 	}
 	var user, post string
-	c.accounts.fetchesTotals = true
+	c.accounts.fetchesTotals = true // not for the accounts that remotePosts stores on its way to a post
 	err = c.accounts.lookUp(ctx, lookupTimeout, func(ctx context.Context) (err error) {
 		user, post, err = c.resolve(ctx, strings.TrimSpace(query))
 		return err
@@ -76,16 +111,16 @@ func (s *Service) Resolve(ctx context.Context, who social.Identity, query string
 	if err != nil || u.Origin == nil {
 		return social.Resolved{User: &u}, err
 	}
-	s.refresher.refresh(profileOf(u), searchRefresh)
+	c.refresher.refresh(profileOf(u), searchRefresh)
 	_ = c.accounts.lookUp(ctx, totalsWait+time.Second, func(ctx context.Context) error { return c.accounts.awaitTotals(ctx, u.ID) }) // it is served without them
-	if s.recent.add("outbox "+u.ID, s.cfg.Now(), profileAge) {
+	if c.backfilled.add(u.ID, c.cfg.Now(), profileAge) {
 		err = c.queue(ctx, job{Actor: u.ID, Kind: schema.FetchOutbox})
 	}
 	return social.Resolved{User: &u}, err
 }
 
 // resolve returns a reference to an account, or the id of a post.
-func (c community) resolve(ctx context.Context, query string) (user, post string, _ error) {
+func (c resolver) resolve(ctx context.Context, query string) (user, post string, _ error) {
 	if address, ok := text.SpelledAddress(query); ok {
 		if name, local := text.LocalName(address, c.Domain, c.handleDomain()); local && (strings.HasSuffix(address, "@"+c.Domain) || strings.HasSuffix(address, "@"+c.handleDomain())) {
 			return "@" + name, "", nil
@@ -123,8 +158,7 @@ func (c community) resolve(ctx context.Context, query string) (user, post string
 		a, err := c.accounts.storeAccount(ctx, o)
 		return a.ID, "", err
 	}
-	c.accounts.fetchesTotals = false // only those of an account that is looked up
-	p, err := c.storePost(ctx, o, arrival{fetched: true})
+	p, err := c.remotePosts.storePost(ctx, o, arrival{fetched: true})
 	return "", p.ID, err
 }
 
@@ -133,7 +167,7 @@ var postPage = regexp.MustCompile(`/@([\w.-]+)/(?:statuses/)?(\w+)$`)
 
 // storedPost returns the remote post with a URI or at a page. The page of a private post cannot be fetched, so
 // its URI is guessed.
-func (c community) storedPost(ctx context.Context, url string) (social.Post, error) {
+func (c resolver) storedPost(ctx context.Context, url string) (social.Post, error) {
 	if guess := postPage.ReplaceAllString(url, "/users/$1/statuses/$2"); guess != url {
 		if p, err := c.posts.ByURI(ctx, guess); err == nil && p.Origin.URL == url {
 			return p, nil
@@ -211,20 +245,21 @@ func (c remoteAccounts) accountsAt(
 // Posts returns the ids of the posts at some URIs or URLs, as far as it finds them within wait. It fetches those
 // that are not stored, but not their parents.
 func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) map[string]string {
-	c, err := s.open(ctx)
+	c, err := s.Remote.open(ctx)
 	if err != nil {
 		return nil
 	}
+	accounts, remotePosts := s.accounts.within(c), s.remotePosts.within(c)
 	ids := make([]string, len(uris))
 	var lookups sync.WaitGroup
 	for i, uri := range uris {
 		lookups.Go(func() {
-			_ = c.accounts.lookUp(ctx, 2*wait, func(ctx context.Context) error { // the caller reports what is missing
+			_ = accounts.lookUp(ctx, 2*wait, func(ctx context.Context) error { // the caller reports what is missing
 				uri, err := c.cfg.Foreign.URI(ctx, c.base, uri)
 				if err != nil {
 					return err
 				}
-				p, err := c.briefly(ctx, wait).referred(ctx, uri, maxDepth)
+				p, err := remotePosts.briefly(ctx, wait).referred(ctx, uri, maxDepth)
 				if err == nil {
 					ids[i] = p.ID
 				}

@@ -11,6 +11,7 @@ import (
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store/memo"
 )
 
 var (
@@ -18,9 +19,37 @@ var (
 	errDeletedHere = social.Errorf(social.Forbidden, "the account was deleted here")
 )
 
+// verifier finds out which account has signed a request.
+type verifier struct {
+	*scope
+	fetcher  fetcher
+	accounts remoteAccounts
+
+	fetchedKeys memo.Table[fetchedKey]
+	keyFetches  *flights // by the key's ID
+	shares      *shares  // of these fetches
+	slow        *recent  // hosts that are not asked for keys
+}
+
+// The numbers of keys that are fetched at once.
+const keyFetchesOfSite, maxKeyFetches = 32, 256
+
+func newVerifier(remote *Remote) verifier {
+	return verifier{
+		fetcher: remote.fetcher, accounts: remote.accounts, keyFetches: new(flights), slow: new(recent),
+		fetchedKeys: memo.NewTable(remote.cfg.Cache, "fetched_keys", fetchedKey.size),
+		shares:      &shares{each: keyFetchesOfSite, all: maxKeyFetches, what: "keys to fetch"},
+	}
+}
+
+func (c verifier) within(s *scope) verifier {
+	c.scope, c.fetcher, c.accounts = s, c.fetcher.within(s), c.accounts.within(s)
+	return c
+}
+
 // signer returns the account that has made a signature. likely is the URI of the account to try first, or
 // "". An account is stored only once its signature is valid.
-func (c community) signer(ctx context.Context, s activitypub.Signature, likely string) (a account, err error) {
+func (c verifier) signer(ctx context.Context, s activitypub.Signature, likely string) (a account, err error) {
 	if activitypub.SameOrigin(likely, s.KeyID) && c.cfg.Steady() {
 		if a, err := c.storedAt(c.cached(ctx), likely); err == nil && s.Verify(a.Keys[s.KeyID]) {
 			return a, nil
@@ -64,8 +93,8 @@ func (k fetchedKey) size() int { return 512 + 2*k.bytes }
 
 // fetchSigner is signer for a key that is not stored, or that does not match as storedKey. Any number of
 // requests share one fetch. Its outcome is remembered under a name that changes when the account is deleted.
-func (c community) fetchSigner(ctx context.Context, s activitypub.Signature, name, storedKey string) (account, error) {
-	k, err := share(ctx, &c.keyFetches, name, func() (fetchedKey, error) {
+func (c verifier) fetchSigner(ctx context.Context, s activitypub.Signature, name, storedKey string) (account, error) {
+	k, err := share(ctx, c.keyFetches, name, func() (fetchedKey, error) {
 		k, _ := c.fetchedKeys.Get(name)
 		if k.until.After(c.cfg.Now()) && (!k.isNew || keysOf(k.owner)[s.KeyID] != storedKey) { // even a new key may have been replaced
 			return k, nil
@@ -88,12 +117,12 @@ func (c community) fetchSigner(ctx context.Context, s activitypub.Signature, nam
 }
 
 // fetchKey fetches the owner of a key, and remembers the outcome. An error is not remembered.
-func (c community) fetchKey(ctx context.Context, s activitypub.Signature, name, storedKey string) (k fetchedKey, _ error) {
+func (c verifier) fetchKey(ctx context.Context, s activitypub.Signature, name, storedKey string) (k fetchedKey, _ error) {
 	host := activitypub.Host(s.KeyID)
-	if c.recent.expiry("slow keys " + host).After(c.cfg.Now()) {
+	if c.slow.expiry(host).After(c.cfg.Now()) {
 		return k, errSlow
 	}
-	end, err := c.admission.keyFetches.begin(host)
+	end, err := c.shares.begin(host)
 	if err != nil {
 		return k, err
 	}
@@ -112,7 +141,7 @@ func (c community) fetchKey(ctx context.Context, s activitypub.Signature, name, 
 	case err == nil:
 	case waiting.Err() != nil:
 		if ctx.Err() == nil {
-			c.recent.add("slow keys "+host, c.cfg.Now(), slowAge)
+			c.slow.add(host, c.cfg.Now(), slowAge)
 		}
 		return k, errSlow
 	case isUnreachable(err):

@@ -29,7 +29,9 @@ func (c community) synchronizeBriefly(ctx context.Context, actor account, header
 	if header.URL == "" {
 		return nil
 	}
-	err := c.briefly(ctx, referenceTimeout).synchronize(ctx, actor, header)
+	brief := c
+	brief.fetcher = c.fetcher.briefly(ctx, referenceTimeout)
+	err := brief.synchronize(ctx, actor, header)
 	if err == nil || isRefusal(err) {
 		return nil
 	}

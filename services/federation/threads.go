@@ -23,7 +23,7 @@ const (
 )
 
 // parentOf returns the post that a remote post replies to, or the zero post.
-func (c community) parentOf(ctx context.Context, o *activitypub.Object, author account, depth int) (social.Post, error) {
+func (c remotePosts) parentOf(ctx context.Context, o *activitypub.Object, author account, depth int) (social.Post, error) {
 	if o.InReplyTo == "" || o.InReplyTo == o.ID {
 		return social.Post{}, nil
 	}
@@ -39,7 +39,7 @@ func (c community) parentOf(ctx context.Context, o *activitypub.Object, author a
 
 // referred returns the post that another post or an activity refers to. Unless that is stored, it is
 // fetched briefly.
-func (c community) referred(ctx context.Context, uri string, depth int) (social.Post, error) {
+func (c remotePosts) referred(ctx context.Context, uri string, depth int) (social.Post, error) {
 	p, mayFetch, err := c.admittedPost(ctx, uri)
 	if !mayFetch || depth > maxDepth {
 		return p, err
@@ -52,7 +52,7 @@ func (c community) referred(ctx context.Context, uri string, depth int) (social.
 func waitingFor(uri string) string { return "replies to " + uri }
 
 // awaitParent lists a reply whose parent is missing, so that the two are joined if it arrives.
-func (c community) awaitParent(ctx context.Context, reply social.Post, parent string, retry bool, depth int) error {
+func (c remotePosts) awaitParent(ctx context.Context, reply social.Post, parent string, retry bool, depth int) error {
 	if c.admit(parent) != nil {
 		return nil
 	}
@@ -76,7 +76,7 @@ func (c community) awaitParent(ctx context.Context, reply social.Post, parent st
 }
 
 // adoptReplies joins a remote post with the replies that arrived before it.
-func (c community) adoptReplies(ctx context.Context, parent social.Post) error {
+func (c remotePosts) adoptReplies(ctx context.Context, parent social.Post) error {
 	identifier := waitingFor(parent.Origin.URI)
 	waiting, err := txn.ScanSerial(ctx, c.rows, schema.AliasesOf(identifier, maxReplies))
 	if err != nil {
@@ -119,7 +119,7 @@ func withinJob(ctx context.Context, fetch func(context.Context) error) error {
 }
 
 // fetchThread brings a post up to date, and fetches the replies below it, nearest first.
-func (c community) fetchThread(ctx context.Context, uri string) error {
+func (c remotePosts) fetchThread(ctx context.Context, uri string) error {
 	_, root, err := c.refreshPost(ctx, uri, 0)
 	if err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 
 // vet applies the community's filters and its limits for newcomers to a remote post, and refuses one that must
 // not be stored. Moderators review only what concerns a member, and never a direct post or an edit.
-func (c community) vet(ctx context.Context, o *activitypub.Object, author account, p, quoted social.Post) error {
+func (c remotePosts) vet(ctx context.Context, o *activitypub.Object, author account, p, quoted social.Post) error {
 	addresses := addressesMember(p) || quoted.ID != "" && quoted.Origin == nil
 	isNew := addresses && c.cfg.Now().Sub(author.FirstSeen) < c.NewcomerAge
 	if isNew {
@@ -36,7 +36,7 @@ func (c community) vet(ctx context.Context, o *activitypub.Object, author accoun
 	}
 	followed, err := c.isFollowed(ctx, author.ID)
 	if err == nil && (addresses || followed) {
-		err = c.cfg.Moderation.HoldRemote(ctx, author.User, p, why, object)
+		err = c.moderation.HoldRemote(ctx, author.User, p, why, object)
 	}
 	return cmp.Or(err, why)
 }
@@ -58,7 +58,7 @@ func (c *scope) isFollowed(ctx context.Context, id string) (bool, error) {
 }
 
 // release stores a held post that a moderator has approved.
-func (c community) release(ctx context.Context, object []byte) error {
+func (c remotePosts) release(ctx context.Context, object []byte) error {
 	o, err := schema.DecodeDocumentValue[activitypub.Object](object)
 	if err == nil {
 		_, err = c.storePost(ctx, &o, arrival{approved: true})
