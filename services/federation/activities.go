@@ -8,17 +8,43 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 
-// inbound is an activity whose actor has signed it.
+// inbound applies the activities that their actors have signed.
 type inbound struct {
-	community
+	*scope
+	posts       *posts.Service
+	moderation  Moderation
+	fetcher     fetcher
+	accounts    remoteAccounts
+	remotePosts remotePosts
+	broadcaster broadcaster
+
+	awaitedPosts *recent // the URIs that a job was queued to fetch
+
+	// The activity, which process sets.
 	actor    account
 	activity *activitypub.Object
 	object   *activitypub.Object // not nil
+
+	checksLater bool // a majority is asked for an Undo after the activity is applied, so one owner will do before
+}
+
+func newInbound(cfg fullConfig, remote *Remote, p remotePosts) inbound {
+	return inbound{
+		posts: cfg.Posts, moderation: cfg.Moderation,
+		fetcher: remote.fetcher, accounts: remote.accounts, remotePosts: p, awaitedPosts: new(recent),
+	}
+}
+
+func (in inbound) within(s *scope) inbound {
+	in.scope, in.fetcher, in.broadcaster = s, in.fetcher.within(s), broadcaster{s}
+	in.accounts, in.remotePosts = in.accounts.within(s), in.remotePosts.within(s)
+	return in
 }
 
 // handlerOf returns what processes a type of activity, or nil if it is ignored.
@@ -49,15 +75,16 @@ func handlerOf(kind string) func(inbound, context.Context) error {
 }
 
 // process applies a stored activity. It may be called more than once.
-func (c community) process(ctx context.Context, actor account, stored []byte) error {
+func (in inbound) process(ctx context.Context, actor account, stored []byte) error {
 	var a activitypub.Object
 	if err := json.Unmarshal(stored, &a); err != nil || handlerOf(a.Type) == nil || a.Object == nil {
 		return fmt.Errorf("%w: activity of %s", schema.ErrMalformed, actor.ID)
 	}
-	if err := c.synchronizeBriefly(ctx, actor, a.Sync); err != nil {
+	if err := in.synchronizeBriefly(ctx, actor, a.Sync); err != nil {
 		return err
 	}
-	return handlerOf(a.Type)(inbound{c, actor, &a, a.Object}, ctx)
+	in.actor, in.activity, in.object = actor, &a, a.Object
+	return handlerOf(a.Type)(in, ctx)
 }
 
 // owns reports whether the actor may speak for an embedded post.
@@ -170,7 +197,7 @@ func (in inbound) feature(ctx context.Context) error {
 // fetches it, so that the actor's other activities need not wait. This one is then retried.
 func (in inbound) awaited(ctx context.Context, uri string) (social.Post, error) {
 	p, err := in.remotePosts.referred(ctx, uri, 0)
-	if errors.Is(err, errSlow) && in.recent.add("post "+uri, in.cfg.Now(), time.Hour) {
+	if errors.Is(err, errSlow) && in.awaitedPosts.add(uri, in.cfg.Now(), time.Hour) {
 		err = cmp.Or(in.queue(ctx, job{Actor: in.actor.ID, Kind: schema.FetchPost, Subject: uri}), err)
 	}
 	return p, err

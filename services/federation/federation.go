@@ -49,6 +49,9 @@ type Moderation interface {
 type Service struct {
 	*Remote
 	cfg         fullConfig
+	relays      relays
+	inbox       inbox
+	inbound     inbound
 	verifier    verifier
 	remotePosts remotePosts
 	resolver    resolver
@@ -56,13 +59,10 @@ type Service struct {
 	outbox      outbox
 	deliverer   deliverer
 
-	admission *admission
-
 	recent recent // what was fetched or queued lately
 
 	turns [1024]chan struct{} // locks for Attempt, by slot
 
-	received *prometheus.CounterVec
 }
 
 // New returns the service for a Remote, which must have no other.
@@ -70,8 +70,6 @@ func New(remote *Remote, config Config) *Service {
 	cfg := fullConfig{remote.cfg, config}
 	s := &Service{
 		Remote: remote, cfg: cfg,
-		admission: newAdmission(cfg.MaxInbox),
-		received:  newOutcomeCounter(cfg.Metrics, "inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
 	}
 	for i := range s.turns {
 		s.turns[i] = make(chan struct{}, 1)
@@ -81,6 +79,8 @@ func New(remote *Remote, config Config) *Service {
 	s.deliverer = newDeliverer(cfg, remote, s.renderer)
 	s.verifier, s.remotePosts = newVerifier(remote), newRemotePosts(cfg, remote)
 	s.resolver = newResolver(cfg, remote, s.remotePosts)
+	s.relays = relays{moderation: cfg.Moderation, fetcher: remote.fetcher}
+	s.inbox, s.inbound = newInbox(cfg, remote.accounts, s.verifier, s.relays), newInbound(cfg, remote, s.remotePosts)
 	if cfg.Metrics != nil {
 		cfg.Metrics.MustRegister(&survey{Service: s})
 	}
@@ -95,13 +95,12 @@ type community struct {
 	posts       *posts.Service
 	fetcher     fetcher
 	accounts    remoteAccounts
+	inbound     inbound
 	verifier    verifier
 	remotePosts remotePosts
 	renderer    renderer
 	broadcaster broadcaster
 	outbox      outbox
-
-	checksLater bool // a majority is asked for an Undo after the activity is applied, so one owner will do before
 }
 
 func (s *Service) with(f policy.Federation) community {
@@ -116,6 +115,7 @@ func (s *Service) open(ctx context.Context) (community, error) {
 func (s *Service) within(c *scope) community {
 	return community{
 		Service: s, scope: c, cfg: &s.cfg, posts: s.cfg.Posts, fetcher: s.fetcher.within(c), accounts: s.accounts.within(c),
+		inbound:     s.inbound.within(c),
 		verifier:    s.verifier.within(c),
 		remotePosts: s.remotePosts.within(c),
 		renderer:    s.renderer.within(c),

@@ -51,7 +51,7 @@ func (c outbox) bystanders(ctx context.Context, reply, parent social.Post) (acco
 }
 
 // mayBeForwarded reports whether an activity that its actor has signed may have to be passed on.
-func (c community) mayBeForwarded(a *activitypub.Object) bool {
+func (c inbox) mayBeForwarded(a *activitypub.Object) bool {
 	return isForwardable(a) && (!a.Is("Create") || a.Object.Type == "" || c.ownPost(a.Object.InReplyTo) != "")
 }
 
@@ -88,13 +88,13 @@ func (in inbound) forward(ctx context.Context, p social.Post) error {
 
 // concerned returns the members whose followers may have a remote post: the one whom it answers, and those who have reposted
 // or quoted it. Of a detached reply, the first passes on only the deletion.
-func (c community) concerned(ctx context.Context, p social.Post, isDelete bool) (members []string, _ error) {
-	isDetached, err := c.posts.IsDetached(ctx, p)
+func (in inbound) concerned(ctx context.Context, p social.Post, isDelete bool) (members []string, _ error) {
+	isDetached, err := in.posts.IsDetached(ctx, p)
 	if err != nil {
 		return nil, err
 	}
 	if p.ReplyTo != "" && (isDelete || !isDetached) {
-		parent, err := c.posts.Inspect(ctx, p.ReplyTo)
+		parent, err := in.posts.Inspect(ctx, p.ReplyTo)
 		if unlessRefused(err) != nil {
 			return nil, err
 		}
@@ -102,7 +102,7 @@ func (c community) concerned(ctx context.Context, p social.Post, isDelete bool) 
 			members = append(members, parent.Author)
 		}
 	}
-	found, err := c.rows.ScanMany(ctx, schema.Of(schema.FamilyRepost, p.ID, "", false, maxSharers), schema.Of(schema.FamilyCountedQuote, p.ID, "", false, maxSharers))
+	found, err := in.rows.ScanMany(ctx, schema.Of(schema.FamilyRepost, p.ID, "", false, maxSharers), schema.Of(schema.FamilyCountedQuote, p.ID, "", false, maxSharers))
 	if err != nil {
 		return nil, fmt.Errorf("read who has shared post %s: %w", p.ID, err)
 	}

@@ -26,10 +26,10 @@ func isUsual(a *activitypub.Object) bool {
 }
 
 // finishedAtOnce reports whether the leader of a job's account has finished it. After any failure it may have done a part, which is safe to repeat.
-func (c community) finishedAtOnce(ctx context.Context, j job) bool {
+func (c inbox) finishedAtOnce(ctx context.Context, j job) bool {
 	ctx, cancel := context.WithTimeout(ctx, immediateTimeout)
 	defer cancel()
-	return c.cfg.AtLeader != nil && c.cfg.Steady() && c.cfg.AtLeader(ctx, schema.User(j.Actor).Slot, schema.Document(j)) == nil
+	return c.atLeader != nil && c.cfg.Steady() && c.atLeader(ctx, schema.User(j.Actor).Slot, schema.Document(j)) == nil
 }
 
 // Attempt makes the first attempt at a job that is not stored, on the node that runs the jobs of its account. Unless it returns nil, the

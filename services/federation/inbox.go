@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
@@ -27,14 +29,46 @@ func unauthenticated(format string, args ...any) error {
 	return social.Errorf(social.Unauthenticated, format, args...)
 }
 
+// inbox checks the activities that other servers post, and makes jobs of them.
+type inbox struct {
+	*scope
+	verifier verifier
+	accounts remoteAccounts
+	relays   relays
+	atLeader func(ctx context.Context, slot store.Slot, job []byte) error // as in Config
+
+	admission *admission
+	refetched *recent // accounts whose profile a job was queued to fetch
+	received  *prometheus.CounterVec
+}
+
+func newInbox(cfg fullConfig, a remoteAccounts, v verifier, r relays) inbox {
+	return inbox{
+		verifier: v, accounts: a, relays: r, atLeader: cfg.AtLeader,
+		admission: newAdmission(cfg.MaxInbox), refetched: new(recent),
+		received: newOutcomeCounter(cfg.Metrics, "inbox_requests_total",
+			"Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
+	}
+}
+
+func (c inbox) within(s *scope) inbox {
+	c.scope, c.verifier, c.accounts, c.relays = s, c.verifier.within(s), c.accounts.within(s), c.relays.within(s)
+	return c
+}
+
 // Receive verifies an activity that another server has posted to an inbox, and either applies it or stores it durably for a
 // job. It fails with Unauthenticated for a bad signature, with Forbidden for a server that the community
 // does not federate with, and with Unavailable or a *ratelimit.Error if the sender should try again.
 func (s *Service) Receive(ctx context.Context, r activitypub.Request) error {
-	c, err := s.open(ctx)
+	c, err := s.Remote.open(ctx)
 	if err != nil {
 		return err
 	}
+	return s.inbox.within(c).take(ctx, r)
+}
+
+// take receives an activity, and counts the outcome.
+func (c inbox) take(ctx context.Context, r activitypub.Request) (err error) {
 	outcome := "accepted"
 	switch err = c.receive(ctx, r); {
 	case errors.Is(err, errIgnored):
@@ -46,7 +80,7 @@ func (s *Service) Receive(ctx context.Context, r activitypub.Request) error {
 	case err != nil:
 		outcome = "failed"
 	}
-	s.received.WithLabelValues(outcome).Inc()
+	c.received.WithLabelValues(outcome).Inc()
 	return err
 }
 
@@ -55,7 +89,7 @@ func isLimited(err error) bool {
 	return ok
 }
 
-func (c community) receive(ctx context.Context, r activitypub.Request) error {
+func (c inbox) receive(ctx context.Context, r activitypub.Request) error {
 	signature, err := r.Signature(c.Domain, c.cfg.Now())
 	if err != nil {
 		return unauthenticated("%v", err)
@@ -76,7 +110,7 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 	}
 	for _, uri := range []string{signature.KeyID, a.Actor} {
 		if err := c.admit(uri); err != nil && activitypub.Host(uri) != c.Domain {
-			if uri != signature.KeyID && c.isRelayHost(signature.KeyID) {
+			if uri != signature.KeyID && c.relays.isRelayHost(signature.KeyID) {
 				return errIgnored // the relay would take a refusal for its own
 			}
 			return err
@@ -118,13 +152,13 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 }
 
 // isOutdated reports whether an account should be fetched again, and this node has not asked for that.
-func (c community) isOutdated(a account) bool {
+func (c inbox) isOutdated(a account) bool {
 	now := c.cfg.Now()
-	return now.Sub(a.Fetched) > profileAge && !c.recent.expiry("actor "+a.ID).After(now)
+	return now.Sub(a.Fetched) > profileAge && !c.refetched.expiry(a.ID).After(now)
 }
 
 // accept stores the job for an activity.
-func (c community) accept(ctx context.Context, signer account, j job) error {
+func (c inbox) accept(ctx context.Context, signer account, j job) error {
 	backlog, err := c.rows.Count(ctx, schema.Of(schema.FamilyFederationJob, j.Actor, "", false, backlogOf(j)))
 	switch {
 	case err != nil:
@@ -133,7 +167,7 @@ func (c community) accept(ctx context.Context, signer account, j job) error {
 		return &ratelimit.Error{Reason: "too many activities of this actor are waiting", RetryAfter: time.Minute}
 	}
 	ms := []store.Mutation{j.Put()}
-	if j.Actor == signer.ID && c.isOutdated(signer) && c.recent.add("actor "+signer.ID, c.cfg.Now(), profileAge) {
+	if j.Actor == signer.ID && c.isOutdated(signer) && c.refetched.add(signer.ID, c.cfg.Now(), profileAge) {
 		ms = append(ms, job{Actor: signer.ID, Kind: schema.FetchProfile}.Put())
 	}
 	if err := c.writeSerially(ctx, ms...); err != nil {
@@ -144,13 +178,13 @@ func (c community) accept(ctx context.Context, signer account, j job) error {
 }
 
 // jobFor returns the job for an activity with a valid signature.
-func (c community) jobFor(signer account, a *activitypub.Object, document []byte) (job, error) {
+func (c inbox) jobFor(signer account, a *activitypub.Object, document []byte) (job, error) {
 	isOwn := a.Actor == signer.Origin.URI
 	isBarred := signer.Standing.Hidden() && (!isOwn || !appliesWhileSuspended(signer, a))
 	switch {
 	case !isOwn && !isForwardable(a):
 		return job{}, unauthenticated("the key belongs to %.100q, who is not the actor", signer.Origin.URI)
-	case isBarred && signer.SuspendedThere && c.cfg.Now().Sub(signer.Fetched) > suspendedAge && c.recent.add("actor "+signer.ID, c.cfg.Now(), suspendedAge):
+	case isBarred && signer.SuspendedThere && c.cfg.Now().Sub(signer.Fetched) > suspendedAge && c.refetched.add(signer.ID, c.cfg.Now(), suspendedAge):
 		return job{Actor: signer.ID, Kind: schema.FetchProfile}, nil
 	case handlerOf(a.Type) == nil || isBarred, a.Is("Flag") && c.ruleFor(signer).RejectReports:
 		return job{}, errIgnored

@@ -33,7 +33,7 @@ func (s *Service) Kinds() []delivery.Kind {
 	sends := task[schema.ActivityDelivery]{s.cfg.RemoteConfig, s.Remote.open, routeDelivery, deliver}
 
 	inbound := jobs.kind("federation_jobs", schema.FamilyFederationJob, social.IsRemote)
-	inbound.Backlog = &s.admission.backlog
+	inbound.Backlog = &s.inbox.admission.backlog
 	outbound := jobs.kind("federation_outbox", schema.FamilyFederationJob, func(actor string) bool { return !social.IsRemote(actor) })
 	deliveries := sends.kind("federation", schema.FamilyActivityDelivery, func(string) bool { return true })
 	deliveries.Limits.Total, deliveries.Limits.PerHost = 1024, 4 // so it takes 256 hanging servers to delay the others
@@ -144,7 +144,7 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 	case schema.ReleasePost:
 		return c.remotePosts.release(ctx, j.Activity)
 	case schema.ReceiveActivity:
-		err := c.process(ctx, actor, j.Activity)
+		err := c.inbound.process(ctx, actor, j.Activity)
 		if social.KindOf(err) == social.NotFound && bytes.Contains(j.Activity, []byte(c.base+PathPrefix)) {
 			return missing{err} // the other server may have heard of it from the other side of a split
 		}
@@ -154,7 +154,7 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 		if err != nil {
 			return err
 		}
-		return c.synchronize(ctx, actor, header)
+		return c.inbound.synchronize(ctx, actor, header)
 	case schema.FetchPost:
 		if j.Once && !c.recent.add("refreshed "+j.Subject, c.cfg.Now(), postRefresh.every/2) { // each node may ask
 			return nil

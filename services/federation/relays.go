@@ -29,6 +29,18 @@ const followDelay = 1200 * time.Millisecond
 // errLeftRelay is not final at once, because this node's rules may be outdated.
 var errLeftRelay error = missing{social.Errorf(social.NotFound, "the community has left the relay")}
 
+// relays subscribes to relays and leaves them, and applies their part of the handshake.
+type relays struct {
+	*scope
+	moderation Moderation
+	fetcher    fetcher
+}
+
+func (c relays) within(s *scope) relays {
+	c.scope, c.fetcher = s, c.fetcher.within(s)
+	return c
+}
+
 // Relays lists the relays, oldest first, as an admin.
 func (s *Service) Relays(ctx context.Context, who social.Identity) ([]social.Relay, error) {
 	if err := s.cfg.Moderation.CheckAdmin(ctx, who); err != nil {
@@ -42,13 +54,13 @@ func (s *Service) Relays(ctx context.Context, who social.Identity) ([]social.Rel
 	all := make([]social.Relay, len(stored))
 	for i, r := range stored {
 		all[i] = r.Relay
-		all[i].LastError = s.with(f).relayError(ctx, r)
+		all[i].LastError = s.relays.within(s.Remote.with(f)).relayError(ctx, r)
 	}
 	return all, err
 }
 
 // relayError says why nothing reaches a relay, or is empty.
-func (c community) relayError(ctx context.Context, r relay) string {
+func (c relays) relayError(ctx context.Context, r relay) string {
 	if !c.Mode.On() {
 		return ErrOff.Error()
 	}
@@ -73,13 +85,14 @@ func (s *Service) AddRelay(ctx context.Context, who social.Identity, n social.Ne
 	if n.URL = strings.TrimSpace(n.URL); activitypub.Host(n.URL) == "" {
 		return social.Relay{}, social.InvalidField("url", "must be the https URL of a relay's inbox or actor, such as https://relay.example/actor")
 	}
-	c, err := s.open(ctx)
+	current, err := s.Remote.open(ctx)
 	switch {
 	case isRefusal(err):
 		return social.Relay{}, social.Errorf(social.Conflict, "relays need federation; turn it on with `grapevine community set --federation open`")
 	case err != nil:
 		return social.Relay{}, err
 	}
+	c := s.relays.within(current)
 	found, err := c.findRelay(ctx, n)
 	if err != nil {
 		return social.Relay{}, err
@@ -94,7 +107,7 @@ func (s *Service) AddRelay(ctx context.Context, who social.Identity, n social.Ne
 }
 
 // findRelay finds out whether a URL is that of a relay's inbox or of its actor.
-func (c community) findRelay(ctx context.Context, n social.NewRelay) (relay, error) {
+func (c relays) findRelay(ctx context.Context, n social.NewRelay) (relay, error) {
 	r := relay{Relay: social.Relay{URL: n.URL, Handshake: social.RelayMastodon}, Inbox: n.URL}
 	name := path.Base(n.URL)
 	if err := c.admitRelay(n.URL); err != nil || name == "inbox" && n.Handshake != social.RelayLitePub {
@@ -119,7 +132,7 @@ func (c community) findRelay(ctx context.Context, n social.NewRelay) (relay, err
 	return r, err
 }
 
-func (c community) admitRelay(url string) error {
+func (c relays) admitRelay(url string) error {
 	switch host := activitypub.Host(url); {
 	case host == c.Domain:
 		return social.InvalidField("url", "must be on another server")
@@ -130,7 +143,7 @@ func (c community) admitRelay(url string) error {
 }
 
 // storeRelay stores a relay as pending, unless it has accepted before.
-func (c community) storeRelay(tx context.Context, who social.Identity, r relay) (relay, error) {
+func (c relays) storeRelay(tx context.Context, who social.Identity, r relay) (relay, error) {
 	all, err := c.cfg.Rules.Relays(tx)
 	if err != nil {
 		return r, err
@@ -152,7 +165,7 @@ func (c community) storeRelay(tx context.Context, who social.Identity, r relay) 
 		r.ID, r.CreatedAt, r.FollowBack = all[i].ID, all[i].CreatedAt, all[i].FollowBack
 	}
 	r.State, r.Follow = social.RelayPending, c.followsOf(r)+request
-	return r, c.cfg.Moderation.Administer(tx, who, social.ActAddRelay, r.URL, r.Put(), policy.Reload())
+	return r, c.moderation.Administer(tx, who, social.ActAddRelay, r.URL, r.Put(), policy.Reload())
 }
 
 // RemoveRelay ends the subscription to a relay, as an admin. The posts that it has brought stay until they expire.
@@ -164,7 +177,7 @@ func (s *Service) RemoveRelay(ctx context.Context, who social.Identity, id strin
 	if err != nil {
 		return err
 	}
-	c := s.with(f)
+	c := s.relays.within(s.Remote.with(f))
 	err = txn.Run(ctx, social.Operators, func(tx context.Context) error {
 		all, err := s.cfg.Rules.Relays(tx)
 		i := slices.IndexFunc(all, func(r relay) bool { return r.ID == id })
@@ -183,7 +196,7 @@ func (s *Service) RemoveRelay(ctx context.Context, who social.Identity, id strin
 }
 
 // leave ends the follows between the community and a relay.
-func (c community) leave(ctx context.Context, r relay) error {
+func (c relays) leave(ctx context.Context, r relay) error {
 	undo := c.activity("Undo", social.Operators, r.Follow+"#undo", c.relayFollow(r), addresseeOf(r)...)
 	ms := []store.Mutation{deliveryTo(r, followTopic(r), literal(social.Operators, undo))}
 	if r.FollowBack != "" {
@@ -216,12 +229,12 @@ func (u uris) followsOf(r relay) string {
 	return u.actorURI(social.Operators) + "/follows/" + r.ID + "/"
 }
 
-func (c community) relayFollow(r relay) doc {
+func (c relays) relayFollow(r relay) doc {
 	return c.activity("Follow", social.Operators, r.Follow, followed(r), addresseeOf(r)...)
 }
 
 // answerRelay returns the delivery that accepts or rejects a relay's own Follow.
-func (c community) answerRelay(r relay, accepted bool) store.Mutation {
+func (c relays) answerRelay(r relay, accepted bool) store.Mutation {
 	kind, instance := decision(accepted), c.actorURI(social.Operators)
 	answer := c.activity(kind, social.Operators, fmt.Sprintf("%s/%s/%s/%d", instance, pathOf(kind), r.ID, c.cfg.Now().UnixMilli()),
 		doc{"id": r.FollowBack, "type": "Follow", "actor": r.Actor, "object": instance}, r.Actor)

@@ -33,7 +33,7 @@ const (
 )
 
 // isRelayHost reports whether a URL is on the server of a relay.
-func (c community) isRelayHost(url string) bool {
+func (c relays) isRelayHost(url string) bool {
 	return slices.ContainsFunc(c.Federation.Relays(), func(r relay) bool { return activitypub.SameOrigin(cmp.Or(r.Actor, r.Inbox), url) })
 }
 
@@ -47,13 +47,13 @@ func (a account) speaksFor(r relay) bool {
 
 // receiveFromRelay takes the activities that are part of a handshake, or pass something on as relays do. It
 // reports whether this is one.
-func (c community) receiveFromRelay(ctx context.Context, signer account, a *activitypub.Object) (taken bool, _ error) {
+func (c inbox) receiveFromRelay(ctx context.Context, signer account, a *activitypub.Object) (taken bool, _ error) {
 	isOwn := a.Actor == signer.Origin.URI
-	if isOwn && c.isHandshake(a) {
+	if isOwn && c.relays.isHandshake(a) {
 		if err := c.admission.admitActivity(c.cfg.Now(), signer.Origin.Domain); err != nil {
 			return true, err
 		}
-		return true, c.shakeHands(ctx, signer, a)
+		return true, c.relays.shakeHands(ctx, signer, a)
 	}
 	if isOwn && !a.Is("Announce") {
 		return false, nil
@@ -78,7 +78,7 @@ func (c community) receiveFromRelay(ctx context.Context, signer account, a *acti
 
 // isUnaskedRelay reports whether a program that no member follows passes on the post of another server, as a relay
 // does that was never added, or has missed its removal.
-func (c community) isUnaskedRelay(ctx context.Context, signer account, a *activitypub.Object) (bool, error) {
+func (c inbox) isUnaskedRelay(ctx context.Context, signer account, a *activitypub.Object) (bool, error) {
 	announces := a.Is("Announce") && a.Actor == signer.Origin.URI && c.ownPost(announced(a.Object).Ref()) == "" && !a.Object.Is("Update", "Delete")
 	if !signer.Bot || !announces && (a.Is("Delete") || !isForwardable(a)) {
 		return false, nil
@@ -100,7 +100,7 @@ func (a *admission) admitRelayed(now time.Time, host string) error {
 }
 
 // isHandshake reports whether an activity concerns a follow by the instance actor, or of it.
-func (c community) isHandshake(a *activitypub.Object) bool {
+func (c relays) isHandshake(a *activitypub.Object) bool {
 	instance, o := c.actorURI(social.Operators), a.Object
 	switch {
 	case o == nil:
@@ -115,7 +115,7 @@ func (c community) isHandshake(a *activitypub.Object) bool {
 }
 
 // shakeHands applies such an activity. It needs no job, and the posts that follow it find it applied.
-func (c community) shakeHands(ctx context.Context, signer account, a *activitypub.Object) error {
+func (c relays) shakeHands(ctx context.Context, signer account, a *activitypub.Object) error {
 	if a.Is("Undo") && a.Object.Is("Accept") {
 		a = &activitypub.Object{Type: "Reject", Object: a.Object.Object}
 	}
@@ -149,7 +149,7 @@ func (c community) shakeHands(ctx context.Context, signer account, a *activitypu
 }
 
 // concerns reports whether an account's part of a handshake is that of a relay.
-func (c community) concerns(r relay, signer account, a *activitypub.Object) bool {
+func (c relays) concerns(r relay, signer account, a *activitypub.Object) bool {
 	switch follow := a.Object.Ref(); {
 	case a.Is("Undo"):
 		return signer.speaksFor(r) && r.FollowBack != "" && (follow == r.FollowBack || follow == "")
@@ -164,7 +164,7 @@ func (c community) concerns(r relay, signer account, a *activitypub.Object) bool
 
 // relayedJob returns the job for what a relay passes on. Anything that is of no use is ignored, since relays
 // drop a subscriber that answers with errors.
-func (c community) relayedJob(ctx context.Context, r relay, signer account, a *activitypub.Object) (job, error) {
+func (c inbox) relayedJob(ctx context.Context, r relay, signer account, a *activitypub.Object) (job, error) {
 	if a.Is("Announce") && a.Object.Is("Create", "Update", "Delete") {
 		a = a.Object
 	}

@@ -14,9 +14,9 @@ func wantsPosts(r relay) bool { return !r.Unfollowed }
 
 // toRelays queues a member's public activity for the relays. It replaces pending ones with the same topic.
 func (c broadcaster) toRelays(ctx context.Context, topic string, d schema.ActivityDelivery) error {
-	relays, err := c.acceptedRelays(ctx, wantsPosts)
+	accepted, err := c.acceptedRelays(ctx, wantsPosts)
 	var writes []store.Write
-	for _, r := range relays {
+	for _, r := range accepted {
 		if c.admit(r.URL) != nil || c.admit(r.Inbox) != nil {
 			continue
 		}

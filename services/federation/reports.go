@@ -54,7 +54,7 @@ func (in inbound) flag(ctx context.Context) error {
 	for _, p := range reported {
 		about, err := in.users.Get(ctx, p.Author)
 		if err == nil {
-			err = in.cfg.Moderation.ReceiveReport(ctx, in.actor.User, about, p, comment)
+			err = in.moderation.ReceiveReport(ctx, in.actor.User, about, p, comment)
 		}
 		if unlessRefused(err) != nil {
 			return err

@@ -25,28 +25,28 @@ const (
 
 // synchronizeBriefly synchronizes before an activity is applied, so that its post reaches only true followers.
 // If the server is slow or unavailable, it leaves that to a job.
-func (c community) synchronizeBriefly(ctx context.Context, actor account, header activitypub.Sync) error {
+func (in inbound) synchronizeBriefly(ctx context.Context, actor account, header activitypub.Sync) error {
 	if header.URL == "" {
 		return nil
 	}
-	brief := c
-	brief.fetcher = c.fetcher.briefly(ctx, referenceTimeout)
+	brief := in
+	brief.fetcher = in.fetcher.briefly(ctx, referenceTimeout)
 	err := brief.synchronize(ctx, actor, header)
 	if err == nil || isRefusal(err) {
 		return nil
 	}
-	return c.queue(ctx, job{Actor: actor.ID, Kind: schema.FetchFollowers, Activity: schema.Document(header)})
+	return in.queue(ctx, job{Actor: actor.ID, Kind: schema.FetchFollowers, Activity: schema.Document(header)})
 }
 
 // synchronize makes the members that follow a remote account agree with its server's list.
-func (c community) synchronize(ctx context.Context, actor account, header activitypub.Sync) error {
+func (in inbound) synchronize(ctx context.Context, actor account, header activitypub.Sync) error {
 	ours := map[string]string{} // by URI; read first, so that a follow that is accepted meanwhile stays
-	err := c.pages(ctx, schema.Of(schema.FamilyFollower, actor.ID, "", false, chunk), func(page []store.Entry) error {
+	err := in.pages(ctx, schema.Of(schema.FamilyFollower, actor.ID, "", false, chunk), func(page []store.Entry) error {
 		members, uris := schema.Others(page), make([]string, len(page))
 		for i, member := range members {
-			uris[i] = c.actorURI(member)
+			uris[i] = in.actorURI(member)
 		}
-		uris, err := c.published(ctx, uris...)
+		uris, err := in.published(ctx, uris...)
 		for i, member := range members {
 			ours[uris[i]] = member
 		}
@@ -55,18 +55,18 @@ func (c community) synchronize(ctx context.Context, actor account, header activi
 	if err != nil || activitypub.SyncDigest(slices.Collect(maps.Keys(ours))) == header.Digest {
 		return err
 	}
-	theirs, err := c.fetcher.fetchIDs(ctx, header.URL)
+	theirs, err := in.fetcher.fetchIDs(ctx, header.URL)
 	if err != nil {
 		return err
 	}
 	var extra []string
 	for _, uri := range theirs {
 		if ours[uri] == "" {
-			own, err := c.cfg.Foreign.URI(ctx, c.base, uri)
+			own, err := in.cfg.Foreign.URI(ctx, in.base, uri)
 			if err != nil {
 				return err
 			}
-			if member := c.memberOf(own); member != "" {
+			if member := in.memberOf(own); member != "" {
 				extra = append(extra, member)
 			}
 		}
@@ -74,11 +74,11 @@ func (c community) synchronize(ctx context.Context, actor account, header activi
 	}
 	if activitypub.SyncDigest(theirs) == header.Digest { // otherwise the list is incomplete, or has changed since
 		for _, member := range ours {
-			err = errors.Join(err, c.graph.EndFollow(ctx, member, actor.ID))
+			err = errors.Join(err, in.graph.EndFollow(ctx, member, actor.ID))
 		}
 	}
 	for _, member := range extra[:min(len(extra), maxSyncExtra)] {
-		err = errors.Join(err, unlessRefused(c.correctListed(ctx, actor, member)))
+		err = errors.Join(err, unlessRefused(in.correctListed(ctx, actor, member)))
 	}
 	return err
 }
@@ -106,21 +106,21 @@ func (c fetcher) fetchIDs(ctx context.Context, url string) (all []string, _ erro
 
 // correctListed handles a member whom a server lists as a follower, but who is none here. Either its Accept was lost,
 // or the member's Undo.
-func (c community) correctListed(ctx context.Context, actor account, member string) error {
-	if _, err := c.users.Get(ctx, member); err != nil {
+func (in inbound) correctListed(ctx context.Context, actor account, member string) error {
+	if _, err := in.users.Get(ctx, member); err != nil {
 		return err
 	}
-	switch follows, asked, err := c.followState(ctx, member, actor.ID); {
+	switch follows, asked, err := in.followState(ctx, member, actor.ID); {
 	case err != nil || follows:
 		return err
 	case asked != 0:
-		return c.graph.Approve(ctx, as(actor.ID), actor.ID, member)
+		return in.graph.Approve(ctx, as(actor.ID), actor.ID, member)
 	}
 	// Fan-out undoes a Follow that was sent and has no action. That cannot overtake a new Follow.
 	j := job{Actor: member, Kind: schema.SendFollow, Subject: actor.ID}
-	follow := c.relationTo(j, "Follow", hlc.Timestamp(c.cfg.Now().UnixNano()), actor.Origin.URI, actor.Origin.URI)
+	follow := in.relationTo(j, "Follow", hlc.Timestamp(in.cfg.Now().UnixNano()), actor.Origin.URI, actor.Origin.URI)
 	s := sent{ID: fmt.Sprint(follow["id"]), Activity: schema.Document(follow), To: []string{actor.ID}}
-	err := c.write(ctx, store.Mutation{Key: schema.Sent(member, j.Kind, j.Subject), Op: store.Put, If: store.IfAbsent, Value: schema.Document(s)})
+	err := in.write(ctx, store.Mutation{Key: schema.Sent(member, j.Kind, j.Subject), Op: store.Put, If: store.IfAbsent, Value: schema.Document(s)})
 	if errors.Is(err, store.ErrExists) {
 		return nil
 	}
