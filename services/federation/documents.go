@@ -44,7 +44,7 @@ type Reader struct {
 // Reader returns the reader for a request. It fails with Forbidden if the request says that it comes
 // from a server that the community does not federate with.
 func (s *Service) Reader(ctx context.Context, r activitypub.Request) (Reader, error) {
-	c, err := s.Remote.open(ctx)
+	c, err := s.open(ctx)
 	if err == nil && r.IsSigned() {
 		if signature, _ := r.Signature(c.Domain, s.cfg.Now()); social.KindOf(c.admit(signature.KeyID)) == social.Forbidden {
 			err = c.admit(signature.KeyID)

@@ -23,11 +23,11 @@ const checkedAtOnce = 1000
 
 // applyRules applies the rules for domains to the accounts after an id, and queues a job for the rest.
 // The daily sweep catches those that it misses because their owners are unreachable.
-func (c community) applyRules(ctx context.Context, after string) error {
+func (c expiry) applyRules(ctx context.Context, after string) error {
 	if err := c.cfg.Rules.Refresh(ctx); err != nil {
 		return err
 	}
-	c = c.with(c.cfg.Rules.KnownFederation())
+	c.scope = newScope(c.cfg, c.cfg.Rules.KnownFederation())
 	entries, _, err := c.rows.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyUser, After: max(after, social.RemotePrefix), Limit: checkedAtOnce})
 	if err != nil {
 		return fmt.Errorf("list remote accounts: %w", err)
@@ -62,7 +62,7 @@ func (c *scope) losesFollows(a account) bool { return a.Suspended || c.isGraceOv
 // purge ends the follows of an account that moderators have suspended, because its server would go on showing it
 // private posts. Once the grace period of a suspended domain is over, its followers, posts, likes and votes go too.
 // The account stays, with the blocks and reports that name it, until it expires.
-func (c community) purge(ctx context.Context, a account) error {
+func (c expiry) purge(ctx context.Context, a account) error {
 	remove := func(families ...store.Family) (err error) {
 		for _, f := range families {
 			err = errors.Join(err, c.pages(ctx, schema.Of(f, a.ID, "", false, chunk), func(page []store.Entry) error { return c.removeSources(ctx, page) }))
@@ -82,7 +82,7 @@ func (c community) purge(ctx context.Context, a account) error {
 }
 
 // endBlockedFollows ends the follows and requests between a member and the domains that the member blocks.
-func (c community) endBlockedFollows(ctx context.Context, member string) error {
+func (c expiry) endBlockedFollows(ctx context.Context, member string) error {
 	end := func(page []store.Entry) error {
 		blocked, err := c.graph.DomainBlocked(ctx, member, schema.Others(page))
 		if err != nil {
@@ -98,7 +98,7 @@ func (c community) endBlockedFollows(ctx context.Context, member string) error {
 }
 
 // removeSources undoes actions, given either of their two rows. Fan-out does the rest.
-func (c community) removeSources(ctx context.Context, actions []store.Entry) error {
+func (c expiry) removeSources(ctx context.Context, actions []store.Entry) error {
 	writes := make([]store.Write, len(actions))
 	for i, e := range actions {
 		source, _, _ := schema.Pair(e.Key)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/content/posts"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -16,8 +17,19 @@ import (
 // What other servers send expires, unless a member has interacted with it. It is not deleted: it leaves no
 // marker, and is fetched again when somebody needs it.
 
+// expiry removes what has expired, and what rules for domains and suspensions have ended.
+type expiry struct {
+	*scope
+	posts *posts.Service
+}
+
+func (c expiry) within(s *scope) expiry {
+	c.scope = s
+	return c
+}
+
 // expireContent removes an account's expired posts, and what is remembered of its old activities.
-func (c community) expireContent(ctx context.Context, id string) error {
+func (c expiry) expireContent(ctx context.Context, id string) error {
 	cutoff := c.cfg.Now().Add(-c.Retention)
 	isOld := func(e store.Entry) bool { return e.Row.Time().Time().Before(cutoff) } // by its arrival
 	err := c.eachPosts(ctx, schema.Of(schema.FamilyAuthorPost, id, schema.Earliest(cutoff), true, chunk), isOld, func(all []social.Post) error {
@@ -42,7 +54,7 @@ func (c community) expireContent(ctx context.Context, id string) error {
 const deletionMemory = 21 * 24 * time.Hour
 
 // prune removes an account's rows of a family, except those to keep.
-func (c community) prune(ctx context.Context, f store.Family, id string, keep func(store.Entry) (bool, error)) error {
+func (c expiry) prune(ctx context.Context, f store.Family, id string, keep func(store.Entry) (bool, error)) error {
 	return c.pages(ctx, schema.Of(f, id, "", false, chunk), func(page []store.Entry) error {
 		var ms []store.Mutation
 		for _, e := range page {
@@ -60,7 +72,7 @@ func (c community) prune(ctx context.Context, f store.Family, id string, keep fu
 }
 
 // isRemembered reports whether a schema.Received row is still needed: it is recent, or its activity can be undone.
-func (c community) isRemembered(ctx context.Context, actor string, row crdt.Row) (bool, error) {
+func (c expiry) isRemembered(ctx context.Context, actor string, row crdt.Row) (bool, error) {
 	if c.cfg.Now().Sub(row.Time().Time()) < memory {
 		return true, nil
 	}
@@ -75,7 +87,7 @@ func (c community) isRemembered(ctx context.Context, actor string, row crdt.Row)
 
 // isWanted reports whether an old remote post stays: it concerns a member, a member has acted on it, or it was
 // reposted, replied to or quoted after the cutoff.
-func (c community) isWanted(ctx context.Context, p social.Post, cutoff time.Time) (bool, error) {
+func (c expiry) isWanted(ctx context.Context, p social.Post, cutoff time.Time) (bool, error) {
 	if addressesMember(p) {
 		return true, nil
 	}
@@ -108,7 +120,7 @@ func (c community) isWanted(ctx context.Context, p social.Post, cutoff time.Time
 
 // accountRemoval returns the mutations that remove a remote account, or nil unless it has expired: it has been
 // quiet, moderators have not acted on it, and nothing refers to it.
-func (c community) accountRemoval(ctx context.Context, id string) (ms []store.Mutation, _ error) {
+func (c expiry) accountRemoval(ctx context.Context, id string) (ms []store.Mutation, _ error) {
 	rows, err := c.rows.GetMany(ctx, []store.Key{schema.User(id), schema.Credential(id)})
 	if err != nil || !rows[0].Exists() || c.cfg.Now().Sub(schema.LastFetched(rows[0])) < c.Retention ||
 		schema.IsSet(rows[0], schema.FieldSuspended) || schema.IsSet(rows[0], schema.FieldSilenced) || schema.IsSet(rows[0], schema.FieldSensitized) || schema.IsGone(rows[1]) {
@@ -147,7 +159,7 @@ func isPartOfProfile(f store.Family) bool {
 }
 
 // expireAccount removes an account if it has expired. It runs as the account's job, so none of its activities does meanwhile.
-func (c community) expireAccount(ctx context.Context, id string) error {
+func (c expiry) expireAccount(ctx context.Context, id string) error {
 	ms, err := c.accountRemoval(ctx, id)
 	if err != nil || ms == nil {
 		return err

@@ -10,7 +10,6 @@ import (
 
 	"grapevine/services/content/emoji"
 	"grapevine/services/content/posts"
-	"grapevine/services/moderation/policy"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -46,23 +45,22 @@ type Moderation interface {
 }
 
 // Service is one node's part in federation. It is safe for concurrent use.
+//
+// It only holds the parts that do the work. A part is a value with pointers to its own state, and copies of the lower
+// parts that it needs. Here they have no scope: within returns the copy for one request or job.
 type Service struct {
 	*Remote
-	cfg         fullConfig
-	relays      relays
-	inbox       inbox
-	inbound     inbound
+	cfg fullConfig
+
 	verifier    verifier
+	renderer    renderer
 	remotePosts remotePosts
 	resolver    resolver
-	renderer    renderer
-	outbox      outbox
+	relays      relays
+	inbox       inbox
 	deliverer   deliverer
-
-	recent recent // what was fetched or queued lately
-
-	turns [1024]chan struct{} // locks for Attempt, by slot
-
+	expiry      expiry
+	worker      worker
 }
 
 // New returns the service for a Remote, which must have no other.
@@ -70,58 +68,25 @@ func New(remote *Remote, config Config) *Service {
 	cfg := fullConfig{remote.cfg, config}
 	s := &Service{
 		Remote: remote, cfg: cfg,
+		verifier:    newVerifier(remote),
+		renderer:    newRenderer(cfg, remote.keys),
+		remotePosts: newRemotePosts(cfg, remote),
+		relays:      relays{moderation: cfg.Moderation, fetcher: remote.fetcher},
+		expiry:      expiry{posts: cfg.Posts},
 	}
-	for i := range s.turns {
-		s.turns[i] = make(chan struct{}, 1)
-	}
-	s.renderer = newRenderer(cfg, remote.keys)
-	s.outbox = outbox{posts: cfg.Posts, accounts: remote.accounts, renderer: s.renderer}
-	s.deliverer = newDeliverer(cfg, remote, s.renderer)
-	s.verifier, s.remotePosts = newVerifier(remote), newRemotePosts(cfg, remote)
 	s.resolver = newResolver(cfg, remote, s.remotePosts)
-	s.relays = relays{moderation: cfg.Moderation, fetcher: remote.fetcher}
-	s.inbox, s.inbound = newInbox(cfg, remote.accounts, s.verifier, s.relays), newInbound(cfg, remote, s.remotePosts)
+	s.inbox = newInbox(cfg, remote.accounts, s.verifier, s.relays)
+	s.deliverer = newDeliverer(cfg, remote, s.renderer)
+	s.worker = worker{
+		accounts: remote.accounts, remotePosts: s.remotePosts, expiry: s.expiry,
+		inbound: newInbound(cfg, remote, s.remotePosts),
+		outbox:  outbox{posts: cfg.Posts, accounts: remote.accounts, renderer: s.renderer},
+		turns:   newTurns(), refreshed: new(recent),
+	}
 	if cfg.Metrics != nil {
-		cfg.Metrics.MustRegister(&survey{Service: s})
+		cfg.Metrics.MustRegister(&survey{cfg: cfg})
 	}
 	return s
-}
-
-// community is the service with the settings that apply to one request or job.
-type community struct {
-	*Service
-	*scope
-	cfg         *fullConfig
-	posts       *posts.Service
-	fetcher     fetcher
-	accounts    remoteAccounts
-	inbound     inbound
-	verifier    verifier
-	remotePosts remotePosts
-	renderer    renderer
-	broadcaster broadcaster
-	outbox      outbox
-}
-
-func (s *Service) with(f policy.Federation) community {
-	return s.within(s.Remote.with(f))
-}
-
-func (s *Service) open(ctx context.Context) (community, error) {
-	c, err := s.Remote.open(ctx)
-	return s.within(c), err
-}
-
-func (s *Service) within(c *scope) community {
-	return community{
-		Service: s, scope: c, cfg: &s.cfg, posts: s.cfg.Posts, fetcher: s.fetcher.within(c), accounts: s.accounts.within(c),
-		inbound:     s.inbound.within(c),
-		verifier:    s.verifier.within(c),
-		remotePosts: s.remotePosts.within(c),
-		renderer:    s.renderer.within(c),
-		broadcaster: broadcaster{c},
-		outbox:      s.outbox.within(c),
-	}
 }
 
 func as(user string) social.Identity { return social.Identity{User: user} }

@@ -42,7 +42,7 @@ func (s *Service) Attempt(ctx context.Context, encoded []byte) error {
 	if !s.cfg.Steady() {
 		return errQueue
 	}
-	unlock, err := s.lock(ctx, j.Actor)
+	unlock, err := s.worker.turns.lock(ctx, j.Actor)
 	if err != nil {
 		return errQueue
 	}
@@ -57,15 +57,28 @@ func (s *Service) Attempt(ctx context.Context, encoded []byte) error {
 		return errQueue
 	}
 	c.abandon = abandon
-	err = guarded(ctx, func(ctx context.Context) error { return c.work(ctx, j, attempt{created: hlc.At(s.cfg.Now())}) })
+	err = guarded(ctx, func(ctx context.Context) error {
+		return s.worker.within(c).work(ctx, j, attempt{created: hlc.At(s.cfg.Now())})
+	})
 	if _, mayArrive := errors.AsType[missing](err); mayArrive || isUnreachable(err) || unlessRefused(err) != nil || ctx.Err() != nil {
 		return errQueue
 	}
 	return nil
 }
 
-func (s *Service) lock(ctx context.Context, account string) (unlock func(), _ error) {
-	turn := s.turns[int(schema.User(account).Slot)%len(s.turns)]
+// turns has the locks for Attempt, by slot.
+type turns []chan struct{}
+
+func newTurns() turns {
+	t := make(turns, 1024)
+	for i := range t {
+		t[i] = make(chan struct{}, 1)
+	}
+	return t
+}
+
+func (t turns) lock(ctx context.Context, account string) (unlock func(), _ error) {
+	turn := t[int(schema.User(account).Slot)%len(t)]
 	select {
 	case turn <- struct{}{}:
 		return func() { <-turn }, nil
@@ -75,9 +88,9 @@ func (s *Service) lock(ctx context.Context, account string) (unlock func(), _ er
 }
 
 // workInTurn is work for a stored job. It waits for an Attempt that may have caused the job; later ones see the job.
-func (c community) workInTurn(ctx context.Context, j job, a attempt) error {
+func (c worker) workInTurn(ctx context.Context, j job, a attempt) error {
 	if social.IsRemote(j.Actor) {
-		unlock, err := c.lock(ctx, j.Actor)
+		unlock, err := c.turns.lock(ctx, j.Actor)
 		if err != nil {
 			return err
 		}

@@ -60,7 +60,7 @@ func (c inbox) within(s *scope) inbox {
 // job. It fails with Unauthenticated for a bad signature, with Forbidden for a server that the community
 // does not federate with, and with Unavailable or a *ratelimit.Error if the sender should try again.
 func (s *Service) Receive(ctx context.Context, r activitypub.Request) error {
-	c, err := s.Remote.open(ctx)
+	c, err := s.open(ctx)
 	if err != nil {
 		return err
 	}

@@ -20,17 +20,36 @@ type job = schema.FederationJob
 // queue adds a job.
 func (c *scope) queue(ctx context.Context, j job) error { return c.write(ctx, j.Put()) }
 
+// worker runs jobs, each with the part that does its kind of work.
+type worker struct {
+	*scope
+	accounts    remoteAccounts
+	remotePosts remotePosts
+	inbound     inbound
+	outbox      outbox
+	expiry      expiry
+
+	turns     turns
+	refreshed *recent // the URIs of posts that were fetched for a look
+}
+
+func (c worker) within(s *scope) worker {
+	c.scope, c.accounts, c.remotePosts = s, c.accounts.within(s), c.remotePosts.within(s)
+	c.inbound, c.outbox, c.expiry = c.inbound.within(s), c.outbox.within(s), c.expiry.within(s)
+	return c
+}
+
 // Kinds returns what the dispatcher of outbound deliveries runs: the jobs of remote accounts, those of
 // members, and deliveries to inboxes. None can delay another.
 func (s *Service) Kinds() []delivery.Kind {
 	work := func(ctx context.Context, c *scope, j job, a attempt) error {
-		return s.within(c).workInTurn(ctx, j, a)
+		return s.worker.within(c).workInTurn(ctx, j, a)
 	}
 	deliver := func(ctx context.Context, c *scope, d schema.ActivityDelivery, a attempt) error {
 		return s.deliverer.within(c).deliver(ctx, d, a)
 	}
-	jobs := task[job]{s.cfg.RemoteConfig, s.Remote.open, s.routeJob, work}
-	sends := task[schema.ActivityDelivery]{s.cfg.RemoteConfig, s.Remote.open, routeDelivery, deliver}
+	jobs := task[job]{s.cfg.RemoteConfig, s.open, s.routeJob, work}
+	sends := task[schema.ActivityDelivery]{s.cfg.RemoteConfig, s.open, routeDelivery, deliver}
 
 	inbound := jobs.kind("federation_jobs", schema.FamilyFederationJob, social.IsRemote)
 	inbound.Backlog = &s.inbox.admission.backlog
@@ -82,17 +101,17 @@ func actsOnOwnRows(j job) bool {
 }
 
 // work makes an attempt at a job.
-func (c community) work(ctx context.Context, j job, a attempt) error {
+func (c worker) work(ctx context.Context, j job, a attempt) error {
 	if actsOnOwnRows(j) { // fan-out may have added it before a majority had the change
 		ctx = consistency.Everyone(ctx)
 	}
 	switch {
 	case j.Kind == schema.ApplyRules:
-		return c.applyRules(ctx, j.Subject)
+		return c.expiry.applyRules(ctx, j.Subject)
 	case j.Kind == schema.MoveFollowers:
 		return c.moveFollowers(ctx, j.Actor, j.Subject)
 	case j.Kind == schema.EndFollows:
-		return c.endBlockedFollows(ctx, j.Actor)
+		return c.expiry.endBlockedFollows(ctx, j.Actor)
 	case !social.IsRemote(j.Actor):
 		return c.outbox.send(ctx, j, a)
 	case j.Kind == schema.AnswerFollow:
@@ -103,9 +122,9 @@ func (c community) work(ctx context.Context, j job, a attempt) error {
 	case err != nil:
 		return err
 	case j.Kind == schema.PurgeAccount:
-		return c.purge(ctx, actor)
+		return c.expiry.purge(ctx, actor)
 	case j.Kind == schema.ExpireAccount:
-		return c.expireAccount(ctx, actor.ID)
+		return c.expiry.expireAccount(ctx, actor.ID)
 	}
 	if err := c.admit(actor.Origin.URI); err != nil {
 		return err
@@ -133,7 +152,7 @@ func (c remoteAccounts) actorOf(ctx context.Context, j job, a attempt) (account,
 }
 
 // workFor makes an attempt at a job for an account that the community federates with.
-func (c community) workFor(ctx context.Context, actor account, j job) error {
+func (c worker) workFor(ctx context.Context, actor account, j job) error {
 	switch j.Kind {
 	case schema.CheckMove:
 		return c.accounts.applyMove(ctx, actor, j.Subject, false)
@@ -156,7 +175,7 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 		}
 		return c.inbound.synchronize(ctx, actor, header)
 	case schema.FetchPost:
-		if j.Once && !c.recent.add("refreshed "+j.Subject, c.cfg.Now(), postRefresh.every/2) { // each node may ask
+		if j.Once && !c.refreshed.add(j.Subject, c.cfg.Now(), postRefresh.every/2) { // each node may ask
 			return nil
 		}
 		_, _, err := c.remotePosts.fetchPost(ctx, j.Subject, arrival{fetched: !j.Forwarded, depth: j.Depth})

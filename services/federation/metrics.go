@@ -44,7 +44,7 @@ func perServer(name, help string) *prometheus.Desc {
 
 // survey collects the metrics of the servers in the partitions that this node leads.
 type survey struct {
-	*Service
+	cfg  fullConfig
 	last atomic.Pointer[surveyed]
 }
 

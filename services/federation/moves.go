@@ -82,7 +82,7 @@ func (s *Service) openFor(ctx context.Context, who social.Identity, ref string) 
 	if err != nil {
 		return resolver{}, u, err
 	}
-	c, err := s.Remote.open(ctx)
+	c, err := s.open(ctx)
 	if err == nil {
 		err = s.resolver.limit.Take(s.cfg.Now(), u.ID)
 	}
@@ -189,7 +189,7 @@ func (c remoteAccounts) noteMove(ctx context.Context, a account, movedTo string)
 }
 
 // moveFollowers gives the members' blocks, mutes, notes, lists and follows of one account to another.
-func (c community) moveFollowers(ctx context.Context, from, to string) error {
+func (c worker) moveFollowers(ctx context.Context, from, to string) error {
 	var err error
 	for _, f := range []store.Family{
 		schema.FamilyBlockedBy, schema.FamilyMutedBy, schema.FamilyNotedBy, schema.FamilyListed, schema.FamilyApplicant, schema.FamilyFollower,
@@ -210,7 +210,7 @@ func (c community) moveFollowers(ctx context.Context, from, to string) error {
 }
 
 // moveRelation moves one row of a member, which names the account from.
-func (c community) moveRelation(ctx context.Context, source store.Key, from, to string) error {
+func (c worker) moveRelation(ctx context.Context, source store.Key, from, to string) error {
 	who := as(schema.First(source))
 	relations, err := c.graph.RelationsTo(ctx, who, []string{from, to})
 	if err != nil {

@@ -159,7 +159,7 @@ func (r *refresher) mayRefresh(what subject, when occasion) bool {
 }
 
 // fetchProfile makes an attempt at a FetchProfile job.
-func (c community) fetchProfile(ctx context.Context, a account, part string) error {
+func (c worker) fetchProfile(ctx context.Context, a account, part string) error {
 	switch part {
 	case schema.FollowAgain:
 		return c.outbox.followAgain(ctx, a)

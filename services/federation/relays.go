@@ -54,7 +54,7 @@ func (s *Service) Relays(ctx context.Context, who social.Identity) ([]social.Rel
 	all := make([]social.Relay, len(stored))
 	for i, r := range stored {
 		all[i] = r.Relay
-		all[i].LastError = s.relays.within(s.Remote.with(f)).relayError(ctx, r)
+		all[i].LastError = s.relays.within(s.with(f)).relayError(ctx, r)
 	}
 	return all, err
 }
@@ -85,7 +85,7 @@ func (s *Service) AddRelay(ctx context.Context, who social.Identity, n social.Ne
 	if n.URL = strings.TrimSpace(n.URL); activitypub.Host(n.URL) == "" {
 		return social.Relay{}, social.InvalidField("url", "must be the https URL of a relay's inbox or actor, such as https://relay.example/actor")
 	}
-	current, err := s.Remote.open(ctx)
+	current, err := s.open(ctx)
 	switch {
 	case isRefusal(err):
 		return social.Relay{}, social.Errorf(social.Conflict, "relays need federation; turn it on with `grapevine community set --federation open`")
@@ -177,7 +177,7 @@ func (s *Service) RemoveRelay(ctx context.Context, who social.Identity, id strin
 	if err != nil {
 		return err
 	}
-	c := s.relays.within(s.Remote.with(f))
+	c := s.relays.within(s.with(f))
 	err = txn.Run(ctx, social.Operators, func(tx context.Context) error {
 		all, err := s.cfg.Rules.Relays(tx)
 		i := slices.IndexFunc(all, func(r relay) bool { return r.ID == id })

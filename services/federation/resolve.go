@@ -79,7 +79,7 @@ func (s *Service) Resolve(ctx context.Context, who social.Identity, query string
 	if !IsResolvable(query) {
 		return found, social.InvalidField("q", "must be an address such as @ada@example.org, or an https URL")
 	}
-	c, err := s.Remote.open(ctx)
+	c, err := s.open(ctx)
 	if err != nil {
 		return found, err
 	}
@@ -245,7 +245,7 @@ func (c remoteAccounts) accountsAt(
 // Posts returns the ids of the posts at some URIs or URLs, as far as it finds them within wait. It fetches those
 // that are not stored, but not their parents.
 func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) map[string]string {
-	c, err := s.Remote.open(ctx)
+	c, err := s.open(ctx)
 	if err != nil {
 		return nil
 	}

@@ -89,13 +89,13 @@ func (s *Service) sweep(ctx context.Context, p store.Partition) error {
 	if err := s.cfg.Rules.Refresh(consistency.Majority(ctx)); err != nil { // on the smaller side of a split, members may be acting unseen
 		return nil
 	}
-	c := s.with(s.cfg.Rules.KnownFederation())
+	c := s.expiry.within(s.with(s.cfg.Rules.KnownFederation()))
 	return cmp.Or(
 		ps.each(ctx, schema.FamilyUser, "", in, func(e store.Entry) error { return c.sweepAccount(ctx, e) }),
 		ps.each(ctx, schema.FamilyServer, "", in, func(e store.Entry) error { return c.sweepServer(ctx, e) }))
 }
 
-func (c community) sweepAccount(ctx context.Context, e store.Entry) (err error) {
+func (c expiry) sweepAccount(ctx context.Context, e store.Entry) (err error) {
 	if !social.IsRemote(e.Key.Sort) {
 		return c.sweepMember(ctx, e)
 	}
@@ -120,7 +120,7 @@ func (c community) sweepAccount(ctx context.Context, e store.Entry) (err error) 
 }
 
 // sweepMember catches up on a suspension, or its end, from a time when the community did not send it.
-func (c community) sweepMember(ctx context.Context, e store.Entry) error {
+func (c expiry) sweepMember(ctx context.Context, e store.Entry) error {
 	if _, wasSuspended := e.Row.Field(schema.FieldSuspended); !wasSuspended {
 		return nil
 	}
@@ -135,7 +135,7 @@ func (c community) sweepMember(ctx context.Context, e store.Entry) error {
 	return c.queue(ctx, send)
 }
 
-func (c community) sweepServer(ctx context.Context, e store.Entry) error {
+func (c expiry) sweepServer(ctx context.Context, e store.Entry) error {
 	if c.cfg.Now().Sub(e.Row.Time().Time()) < serverRetention {
 		return nil
 	}
