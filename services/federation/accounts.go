@@ -96,6 +96,15 @@ func (c *scope) eachAccount(ctx context.Context, ids []string, visit func(accoun
 	return incomplete
 }
 
+// isFollowed reports whether a member follows a remote account.
+func (c *scope) isFollowed(ctx context.Context, id string) (bool, error) {
+	n, err := c.rows.Count(ctx, schema.Of(schema.FamilyFollower, id, "", false, 1))
+	if err != nil {
+		return false, fmt.Errorf("read the followers of %s: %w", id, err)
+	}
+	return n > 0, nil
+}
+
 // isUnknown reports whether an error of stored means that the account may be fetched.
 func isUnknown(err error) bool {
 	return social.KindOf(err) == social.NotFound && !errors.Is(err, users.ErrDeleted)
@@ -129,6 +138,21 @@ func (c remoteAccounts) within(s *scope) remoteAccounts {
 func (c remoteAccounts) briefly(ctx context.Context, wait time.Duration) remoteAccounts {
 	c.fetcher = c.fetcher.briefly(ctx, wait)
 	return c
+}
+
+// lookUp runs a function that waits for other servers during a request.
+func (c remoteAccounts) lookUp(ctx context.Context, wait time.Duration, do func(context.Context) error) error {
+	if !c.lookups.TryAcquire(1) {
+		return social.Errorf(social.Overloaded, "too many requests are waiting for other servers; try again in a moment")
+	}
+	defer c.lookups.Release(1)
+	waiting, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	err := do(waiting)
+	if err != nil && waiting.Err() != nil {
+		return errSlow
+	}
+	return err
 }
 
 // account returns the remote account with a URI, and fetches it unless it is stored.

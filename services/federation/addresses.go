@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"grapevine/services/federation/activitypub"
@@ -140,4 +141,73 @@ func (c remoteAccounts) confirmAddress(ctx context.Context, o *activitypub.Objec
 		return f.Address, false, nil
 	}
 	return claimed, false, err
+}
+
+// Accounts implements posts.Federation.
+func (s *Remote) Accounts(ctx context.Context, addresses []string, wait time.Duration) (map[string]string, error) {
+	c, err := s.open(ctx)
+	if err != nil {
+		return nil, unlessRefused(err)
+	}
+	return s.accounts.within(c).accountsAt(ctx, addresses, wait)
+}
+
+// accountsAt is accountAt for several addresses at once, which waits for other servers unless wait is 0. If some
+// cannot be looked up now, it returns the others, and Unavailable.
+func (c remoteAccounts) accountsAt(
+	ctx context.Context, addresses []string, wait time.Duration,
+) (_ map[string]string, err error) {
+	ids, errs := make([]string, len(addresses)), make([]error, len(addresses))
+	var lookups sync.WaitGroup
+	for i, address := range addresses {
+		lookups.Go(func() {
+			if ids[i], errs[i] = c.accountAt(ctx, address, false); isRefusal(errs[i]) && wait > 0 {
+				errs[i] = c.lookUp(ctx, wait, func(ctx context.Context) (err error) {
+					ids[i], err = c.accountAt(ctx, address, true)
+					return err
+				})
+			}
+		})
+	}
+	lookups.Wait()
+	found := map[string]string{}
+	for i, address := range addresses {
+		if errs[i] == nil {
+			found[address] = ids[i]
+		} else if !isRefusal(errs[i]) {
+			err = unreachable("@"+address+" cannot be looked up now; try again later", 0)
+		}
+	}
+	return found, err
+}
+
+// accountAt returns the id of the remote account at an address. Only if mayFetch is set, it asks the server for
+// one that is unknown or stale.
+func (c remoteAccounts) accountAt(ctx context.Context, address string, mayFetch bool) (string, error) {
+	id, err := c.users.Resolve(ctx, "@"+address)
+	if err == nil && mayFetch && c.refreshIfStale(ctx, id) {
+		id, err = c.users.Resolve(ctx, "@"+address)
+	}
+	if social.KindOf(err) != social.NotFound || !mayFetch {
+		return id, err
+	}
+	a, err := c.discover(ctx, address)
+	if err != nil {
+		return "", err
+	}
+	return c.users.Resolve(ctx, a.ID) // it may be suspended
+}
+
+// staleWait is how long a request waits to check an address that was not checked for profileAge.
+const staleWait = 2 * time.Second
+
+// refreshIfStale reports whether it has tried to refresh an account, because that is older than profileAge.
+func (c remoteAccounts) refreshIfStale(ctx context.Context, id string) bool {
+	a, err := c.stored(ctx, id)
+	if err != nil || c.cfg.Now().Sub(a.Fetched) < profileAge || !c.refresher.mayRefresh(profileOf(a.User), searchRefresh) {
+		return false
+	}
+	c.fetchesTotals = false
+	_ = c.briefly(ctx, staleWait).refreshAccount(ctx, a) // what is stored is served then
+	return true
 }

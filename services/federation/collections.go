@@ -45,6 +45,27 @@ func (c fetcher) items(ctx context.Context, collection *activitypub.Object, orig
 	return nil
 }
 
+// fetchIDs returns the distinct items of a collection.
+func (c fetcher) fetchIDs(ctx context.Context, url string) (all []string, _ error) {
+	page := url
+	for fetched := 0; page != "" && fetched < maxSyncPages; fetched++ {
+		if !activitypub.SameOrigin(page, url) {
+			break
+		}
+		d, err := c.read(ctx, social.Operators, page, acceptObject)
+		if err != nil {
+			return nil, err
+		}
+		var ids []string
+		if ids, page, err = activitypub.ParseIDs(d.body); err != nil || !activitypub.SameOrigin(d.url, url) || !activitypub.IsMediaType(d.contentType) {
+			return nil, social.Errorf(social.NotFound, "%.100q is not a collection of that server", d.url)
+		}
+		all = append(all, ids...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all), nil
+}
+
 // fetchOutbox fetches the recent and the pinned posts of an account.
 func (c remotePosts) fetchOutbox(ctx context.Context, a account) error {
 	// own returns the account's post in an item of one of its collections.

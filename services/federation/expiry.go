@@ -166,3 +166,26 @@ func (c expiry) expireAccount(ctx context.Context, id string) error {
 	}
 	return c.write(ctx, ms...)
 }
+
+// eachPosts visits the posts in a range of author post rows, a page at a time. Unless it is nil, wanted selects rows.
+func (c expiry) eachPosts(ctx context.Context, r store.Range, wanted func(store.Entry) bool, visit func([]social.Post) error) error {
+	return c.pages(ctx, r, func(page []store.Entry) error {
+		var keys []store.Key
+		for _, e := range page {
+			if wanted == nil || wanted(e) {
+				keys = append(keys, schema.Post(schema.Other(e.Key)))
+			}
+		}
+		rows, err := c.rows.GetMany(ctx, keys)
+		if err != nil {
+			return fmt.Errorf("read %d posts: %w", len(keys), err)
+		}
+		var all []social.Post
+		for i, row := range rows {
+			if p, err := schema.DecodePost(keys[i].Sort, row); err == nil {
+				all = append(all, p)
+			}
+		}
+		return visit(all)
+	})
+}

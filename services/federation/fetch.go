@@ -52,19 +52,6 @@ func statusError(r delivery.Reply) error {
 	}
 }
 
-// admit fails unless the community federates with the server of a URL.
-func (c *scope) admit(uri string) error {
-	switch host := activitypub.Host(uri); {
-	case host == "":
-		return social.Errorf(social.Invalid, "%.100q is not an https URL", uri)
-	case host == c.Domain:
-		return social.Errorf(social.NotFound, "there is nothing at %.100q", uri)
-	case !c.Allows(host):
-		return social.Errorf(social.Forbidden, "this community does not federate with %s", host)
-	}
-	return nil
-}
-
 // fetcher signs and sends the requests to other servers, and fetches their documents.
 type fetcher struct {
 	*scope
@@ -153,6 +140,15 @@ func (c fetcher) briefly(ctx context.Context, wait time.Duration) fetcher {
 		c.fetchUntil = until
 	}
 	return c
+}
+
+// mayFetch reports whether the work may wait for another server. If not, it cancels the work, so that nothing
+// is stored as if that server had failed.
+func (c fetcher) mayFetch() bool {
+	if c.abandon != nil {
+		c.abandon()
+	}
+	return c.abandon == nil
 }
 
 // read fetches a document. It fails with errSlow if brief work cannot wait for it.

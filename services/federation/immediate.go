@@ -98,12 +98,3 @@ func (c worker) workInTurn(ctx context.Context, j job, a attempt) error {
 	}
 	return c.work(ctx, j, a)
 }
-
-// mayFetch reports whether the work may wait for another server. If not, it cancels the work, so that nothing
-// is stored as if that server had failed.
-func (c fetcher) mayFetch() bool {
-	if c.abandon != nil {
-		c.abandon()
-	}
-	return c.abandon == nil
-}

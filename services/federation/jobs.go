@@ -17,9 +17,6 @@ import (
 
 type job = schema.FederationJob
 
-// queue adds a job.
-func (c *scope) queue(ctx context.Context, j job) error { return c.write(ctx, j.Put()) }
-
 // worker runs jobs, each with the part that does its kind of work.
 type worker struct {
 	*scope
@@ -190,4 +187,15 @@ func (c worker) workFor(ctx context.Context, actor account, j job) error {
 		return c.remotePosts.fetchOutbox(ctx, actor)
 	}
 	return fmt.Errorf("%w: job of the kind %q", schema.ErrMalformed, j.Kind)
+}
+
+// fetchProfile makes an attempt at a FetchProfile job.
+func (c worker) fetchProfile(ctx context.Context, a account, part string) error {
+	switch part {
+	case schema.FollowAgain:
+		return c.outbox.followAgain(ctx, a)
+	case schema.OnlyTotals:
+		return c.accounts.fetchTotals(ctx, a)
+	}
+	return c.accounts.refreshAccount(ctx, a)
 }

@@ -11,6 +11,7 @@ import (
 	"filippo.io/keygen"
 	"golang.org/x/sync/semaphore"
 
+	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
@@ -54,6 +55,24 @@ func (c fetcher) signingKey(ctx context.Context, user string) (*rsa.PrivateKey, 
 	}
 	key, err := c.keys.of(ctx, user, c.Foreign)
 	return key, name[0], err
+}
+
+// signDocument adds a member's signature to an activity, without which Mastodon drops it when a relay passes it on.
+func (c fetcher) signDocument(ctx context.Context, member string, activity []byte) ([]byte, error) {
+	key, name, err := c.signingKey(ctx, member)
+	if err == nil {
+		err = c.signing.Acquire(ctx, 1)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer c.signing.Release(1)
+	signed, err := activitypub.SignDocument(activity, name, key, c.cfg.Now())
+	if err != nil {
+		c.cfg.Log.Warn("sending an activity to a relay without its signature", "err", err)
+		return activity, nil
+	}
+	return signed, nil
 }
 
 // of returns the key of an account, even a deleted one.

@@ -95,6 +95,16 @@ func (s *Remote) RefreshPost(viewer social.Identity, p *social.Post) {
 	}
 }
 
+// CompleteThread implements posts.Federation.
+func (s *Remote) CompleteThread(ctx context.Context, p social.Post) {
+	if !p.Visibility.Open() || !s.refresher.mayRefresh(subject{row: schema.Post(p.ID), host: p.Origin.Domain}, threadRefresh) {
+		return
+	}
+	if c, err := s.open(ctx); err == nil {
+		_ = c.queue(ctx, job{Actor: p.Author, Kind: schema.FetchThread, Subject: p.Origin.URI}) // the thread is served without it
+	}
+}
+
 func (r *refresher) refreshTotals(u social.User) {
 	totals := profileOf(u)
 	totals.job.Subject = schema.OnlyTotals
@@ -156,17 +166,6 @@ func (r *refresher) mayRefresh(what subject, when occasion) bool {
 		return false
 	}
 	return when.every == 0 || r.done.add(key, now, when.every)
-}
-
-// fetchProfile makes an attempt at a FetchProfile job.
-func (c worker) fetchProfile(ctx context.Context, a account, part string) error {
-	switch part {
-	case schema.FollowAgain:
-		return c.outbox.followAgain(ctx, a)
-	case schema.OnlyTotals:
-		return c.accounts.fetchTotals(ctx, a)
-	}
-	return c.accounts.refreshAccount(ctx, a)
 }
 
 // fetchTotals fetches the sizes of an account's collections. One that is hidden or fails keeps its last size.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -66,22 +65,4 @@ func (c deliverer) checkRelay(ctx context.Context, d schema.ActivityDelivery) er
 		return errLeftRelay
 	}
 	return err
-}
-
-// signDocument adds a member's signature to an activity, without which Mastodon drops it when a relay passes it on.
-func (c fetcher) signDocument(ctx context.Context, member string, activity []byte) ([]byte, error) {
-	key, name, err := c.signingKey(ctx, member)
-	if err == nil {
-		err = c.signing.Acquire(ctx, 1)
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer c.signing.Release(1)
-	signed, err := activitypub.SignDocument(activity, name, key, c.cfg.Now())
-	if err != nil {
-		c.cfg.Log.Warn("sending an activity to a relay without its signature", "err", err)
-		return activity, nil
-	}
-	return signed, nil
 }

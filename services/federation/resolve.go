@@ -15,27 +15,8 @@ import (
 	"grapevine/services/social"
 )
 
-const (
-	// lookupTimeout is how long a request waits for other servers. It is below the request's own timeout.
-	lookupTimeout = 8 * time.Second
-	// staleWait is how long a request waits to check an address that was not checked for profileAge.
-	staleWait = 2 * time.Second
-)
-
-// lookUp runs a function that waits for other servers during a request.
-func (c remoteAccounts) lookUp(ctx context.Context, wait time.Duration, do func(context.Context) error) error {
-	if !c.lookups.TryAcquire(1) {
-		return social.Errorf(social.Overloaded, "too many requests are waiting for other servers; try again in a moment")
-	}
-	defer c.lookups.Release(1)
-	waiting, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-	err := do(waiting)
-	if err != nil && waiting.Err() != nil {
-		return errSlow
-	}
-	return err
-}
+// lookupTimeout is how long a request waits for other servers. It is below the request's own timeout.
+const lookupTimeout = 8 * time.Second
 
 // resolver finds the account or the post that a member has named by an address or a URL.
 type resolver struct {
@@ -176,72 +157,6 @@ func (c resolver) storedPost(ctx context.Context, url string) (social.Post, erro
 	return c.posts.ByURI(ctx, url)
 }
 
-// accountAt returns the id of the remote account at an address. Only if mayFetch is set, it asks the server for
-// one that is unknown or stale.
-func (c remoteAccounts) accountAt(ctx context.Context, address string, mayFetch bool) (string, error) {
-	id, err := c.users.Resolve(ctx, "@"+address)
-	if err == nil && mayFetch && c.refreshIfStale(ctx, id) {
-		id, err = c.users.Resolve(ctx, "@"+address)
-	}
-	if social.KindOf(err) != social.NotFound || !mayFetch {
-		return id, err
-	}
-	a, err := c.discover(ctx, address)
-	if err != nil {
-		return "", err
-	}
-	return c.users.Resolve(ctx, a.ID) // it may be suspended
-}
-
-// refreshIfStale reports whether it has tried to refresh an account, because that is older than profileAge.
-func (c remoteAccounts) refreshIfStale(ctx context.Context, id string) bool {
-	a, err := c.stored(ctx, id)
-	if err != nil || c.cfg.Now().Sub(a.Fetched) < profileAge || !c.refresher.mayRefresh(profileOf(a.User), searchRefresh) {
-		return false
-	}
-	c.fetchesTotals = false
-	_ = c.briefly(ctx, staleWait).refreshAccount(ctx, a) // what is stored is served then
-	return true
-}
-
-// Accounts implements posts.Federation.
-func (s *Remote) Accounts(ctx context.Context, addresses []string, wait time.Duration) (map[string]string, error) {
-	c, err := s.open(ctx)
-	if err != nil {
-		return nil, unlessRefused(err)
-	}
-	return s.accounts.within(c).accountsAt(ctx, addresses, wait)
-}
-
-// accountsAt is accountAt for several addresses at once, which waits for other servers unless wait is 0. If some
-// cannot be looked up now, it returns the others, and Unavailable.
-func (c remoteAccounts) accountsAt(
-	ctx context.Context, addresses []string, wait time.Duration,
-) (_ map[string]string, err error) {
-	ids, errs := make([]string, len(addresses)), make([]error, len(addresses))
-	var lookups sync.WaitGroup
-	for i, address := range addresses {
-		lookups.Go(func() {
-			if ids[i], errs[i] = c.accountAt(ctx, address, false); isRefusal(errs[i]) && wait > 0 {
-				errs[i] = c.lookUp(ctx, wait, func(ctx context.Context) (err error) {
-					ids[i], err = c.accountAt(ctx, address, true)
-					return err
-				})
-			}
-		})
-	}
-	lookups.Wait()
-	found := map[string]string{}
-	for i, address := range addresses {
-		if errs[i] == nil {
-			found[address] = ids[i]
-		} else if !isRefusal(errs[i]) {
-			err = unreachable("@"+address+" cannot be looked up now; try again later", 0)
-		}
-	}
-	return found, err
-}
-
 // Posts returns the ids of the posts at some URIs or URLs, as far as it finds them within wait. It fetches those
 // that are not stored, but not their parents.
 func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) map[string]string {
@@ -273,14 +188,4 @@ func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) 
 		found[uri] = ids[i]
 	}
 	return found
-}
-
-// CompleteThread implements posts.Federation.
-func (s *Remote) CompleteThread(ctx context.Context, p social.Post) {
-	if !p.Visibility.Open() || !s.refresher.mayRefresh(subject{row: schema.Post(p.ID), host: p.Origin.Domain}, threadRefresh) {
-		return
-	}
-	if c, err := s.open(ctx); err == nil {
-		_ = c.queue(ctx, job{Actor: p.Author, Kind: schema.FetchThread, Subject: p.Origin.URI}) // the thread is served without it
-	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
-	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -65,29 +64,6 @@ func (c *scope) pages(ctx context.Context, r store.Range, visit func([]store.Ent
 	}
 }
 
-// eachPosts visits the posts in a range of author post rows, a page at a time. Unless it is nil, wanted selects rows.
-func (c expiry) eachPosts(ctx context.Context, r store.Range, wanted func(store.Entry) bool, visit func([]social.Post) error) error {
-	return c.pages(ctx, r, func(page []store.Entry) error {
-		var keys []store.Key
-		for _, e := range page {
-			if wanted == nil || wanted(e) {
-				keys = append(keys, schema.Post(schema.Other(e.Key)))
-			}
-		}
-		rows, err := c.rows.GetMany(ctx, keys)
-		if err != nil {
-			return fmt.Errorf("read %d posts: %w", len(keys), err)
-		}
-		var all []social.Post
-		for i, row := range rows {
-			if p, err := schema.DecodePost(keys[i].Sort, row); err == nil {
-				all = append(all, p)
-			}
-		}
-		return visit(all)
-	})
-}
-
 // actorIn returns the account that has caused a row under a post, such as a like or a reply.
 func actorIn(e store.Entry) string {
 	if !schema.KindOf(e.Key.Family).NamesActor() {
@@ -105,3 +81,6 @@ func (c *scope) cached(ctx context.Context) context.Context {
 	}
 	return ctx
 }
+
+// queue adds a job.
+func (c *scope) queue(ctx context.Context, j job) error { return c.write(ctx, j.Put()) }

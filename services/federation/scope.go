@@ -3,7 +3,9 @@ package federation
 import (
 	"grapevine/services/accounts/graph"
 	"grapevine/services/accounts/users"
+	"grapevine/services/federation/activitypub"
 	"grapevine/services/moderation/policy"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -22,4 +24,17 @@ type scope struct {
 
 func newScope(cfg *RemoteConfig, f policy.Federation) *scope {
 	return &scope{cfg: cfg, Federation: f, uris: urisOf(f.Domain), rows: cfg.Rows, users: cfg.Users, graph: cfg.Graph}
+}
+
+// admit fails unless the community federates with the server of a URL.
+func (c *scope) admit(uri string) error {
+	switch host := activitypub.Host(uri); {
+	case host == "":
+		return social.Errorf(social.Invalid, "%.100q is not an https URL", uri)
+	case host == c.Domain:
+		return social.Errorf(social.NotFound, "there is nothing at %.100q", uri)
+	case !c.Allows(host):
+		return social.Errorf(social.Forbidden, "this community does not federate with %s", host)
+	}
+	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
-	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -81,27 +80,6 @@ func (in inbound) synchronize(ctx context.Context, actor account, header activit
 		err = errors.Join(err, unlessRefused(in.correctListed(ctx, actor, member)))
 	}
 	return err
-}
-
-// fetchIDs returns the distinct items of a collection.
-func (c fetcher) fetchIDs(ctx context.Context, url string) (all []string, _ error) {
-	page := url
-	for fetched := 0; page != "" && fetched < maxSyncPages; fetched++ {
-		if !activitypub.SameOrigin(page, url) {
-			break
-		}
-		d, err := c.read(ctx, social.Operators, page, acceptObject)
-		if err != nil {
-			return nil, err
-		}
-		var ids []string
-		if ids, page, err = activitypub.ParseIDs(d.body); err != nil || !activitypub.SameOrigin(d.url, url) || !activitypub.IsMediaType(d.contentType) {
-			return nil, social.Errorf(social.NotFound, "%.100q is not a collection of that server", d.url)
-		}
-		all = append(all, ids...)
-	}
-	slices.Sort(all)
-	return slices.Compact(all), nil
 }
 
 // correctListed handles a member whom a server lists as a follower, but who is none here. Either its Accept was lost,

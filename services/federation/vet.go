@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"grapevine/services/federation/activitypub"
@@ -47,15 +46,6 @@ func addressesMember(p social.Post) bool {
 }
 
 func isMember(id string) bool { return id != "" && !social.IsRemote(id) }
-
-// isFollowed reports whether a member follows a remote account.
-func (c *scope) isFollowed(ctx context.Context, id string) (bool, error) {
-	n, err := c.rows.Count(ctx, schema.Of(schema.FamilyFollower, id, "", false, 1))
-	if err != nil {
-		return false, fmt.Errorf("read the followers of %s: %w", id, err)
-	}
-	return n > 0, nil
-}
 
 // release stores a held post that a moderator has approved.
 func (c remotePosts) release(ctx context.Context, object []byte) error {
