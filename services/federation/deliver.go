@@ -183,13 +183,21 @@ func (c deliverer) checkAudience(ctx context.Context, p social.Post, d schema.Ac
 	if len(d.For) < maxNamed {
 		return err
 	}
-	outcome := err // the delivery does not name all
-	_, err = c.broadcaster.inboxesOf(ctx, audience{followersOf: []string{p.Author}, readersOf: p.ID, wants: func(a account) bool {
-		if a.Inbox == d.Inbox && isRefusal(outcome) {
+	return c.checkUnnamed(ctx, p, d.Inbox, err)
+}
+
+// checkUnnamed is checkAudience for a delivery that does not name all accounts behind its inbox. refusal is that of
+// the named ones.
+func (c deliverer) checkUnnamed(ctx context.Context, p social.Post, inbox string, refusal error) error {
+	outcome := refusal
+	check := func(a account) bool {
+		if a.Inbox == inbox && isRefusal(outcome) {
 			outcome = c.checkReader(ctx, p, a.ID)
 		}
 		return false
-	}}, toVisible)
+	}
+	all := audience{followersOf: []string{p.Author}, readersOf: p.ID, wants: check}
+	_, err := c.broadcaster.inboxesOf(ctx, all, toVisible)
 	return cmp.Or(err, outcome)
 }
 

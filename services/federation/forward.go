@@ -79,7 +79,8 @@ func (in inbound) forward(ctx context.Context, p social.Post) error {
 	if rows, err := in.rows.GetMany(ctx, []store.Key{done}); err != nil || rows[0].Exists() {
 		return err
 	}
-	to := audience{followersOf: members, wants: func(a account) bool { return a.Origin.Domain != in.actor.Origin.Domain }}
+	origin := in.actor.Origin.Domain
+	to := audience{followersOf: members, wants: func(a account) bool { return a.Origin.Domain != origin }}
 	if err := in.broadcaster.broadcast(ctx, to, topic, schema.ActivityDelivery{Actor: members[0], Activity: in.activity.Original, Forwards: p.ID}); err != nil {
 		return err
 	}
