@@ -104,7 +104,8 @@ func (in inbound) createOrUpdate(ctx context.Context) error {
 		}
 		// The edit of an old post that is new here must not put it at the top of timelines.
 		isCreate := in.activity.Is("Create")
-		p, err := in.remotePosts.storePost(ctx, o, arrival{created: isCreate, fetched: !isCreate && in.cfg.Now().Sub(o.Published) > editedAge})
+		how := arrival{created: isCreate, fetched: !isCreate && in.cfg.Now().Sub(o.Published) > editedAge}
+		p, err := in.remotePosts.storePost(ctx, o, how)
 		if err != nil {
 			return err
 		}

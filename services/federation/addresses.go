@@ -123,7 +123,9 @@ func (c remoteAccounts) addressOf(ctx context.Context, o *activitypub.Object, on
 
 // confirmAddress returns the address that WebFinger confirms for an actor that claims one, or "". isTaken is set
 // if it gives the claimed one to another actor. err is that of the last request.
-func (c remoteAccounts) confirmAddress(ctx context.Context, o *activitypub.Object, claimed string) (address string, isTaken bool, _ error) {
+func (c remoteAccounts) confirmAddress(
+	ctx context.Context, o *activitypub.Object, claimed string,
+) (address string, isTaken bool, _ error) {
 	f, err := c.fetcher.finger(ctx, claimed)
 	if err != nil {
 		return "", false, err

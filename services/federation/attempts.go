@@ -155,7 +155,9 @@ func (c *scope) postponement(a attempt, failure error) time.Time {
 }
 
 // settle records the outcome of an attempt.
-func (c *scope) settle(ctx context.Context, k store.Key, row crdt.Row, a attempt, failure error) (delivery.Result, error) {
+func (c *scope) settle(
+	ctx context.Context, k store.Key, row crdt.Row, a attempt, failure error,
+) (delivery.Result, error) {
 	result, outcome := delivery.Result{Again: c.postponement(a, failure)}, schema.RemoveAsRead(k, row)
 	again, isRemote := errors.AsType[*social.RetryError](failure)
 	switch {

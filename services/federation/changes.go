@@ -80,7 +80,8 @@ func (c outbox) followAgain(ctx context.Context, a account) error {
 			j := job{Actor: member, Kind: schema.SendFollow, Subject: a.ID}
 			follow, err := c.broadcaster.sent(ctx, member, j.Kind, j.Subject)
 			if err == nil {
-				err = c.broadcaster.broadcast(ctx, audienceOfSent(member, follow), topicOf(j), schema.ActivityDelivery{Actor: member, Activity: follow.Activity})
+				again := schema.ActivityDelivery{Actor: member, Activity: follow.Activity}
+				err = c.broadcaster.broadcast(ctx, audienceOfSent(member, follow), topicOf(j), again)
 			}
 			if unlessRefused(err) != nil {
 				return err

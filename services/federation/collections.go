@@ -17,7 +17,9 @@ const (
 
 // items visits up to limit items of a collection, which is a reference or embedded. Its pages must be on
 // the server of origin.
-func (c fetcher) items(ctx context.Context, collection *activitypub.Object, origin string, limit int, visit func(*activitypub.Object) error) (err error) {
+func (c fetcher) items(
+	ctx context.Context, collection *activitypub.Object, origin string, limit int, visit func(*activitypub.Object) error,
+) (err error) {
 	page := collection
 	for fetched := 0; page != nil && limit > 0; {
 		if page.Type == "" && len(page.Items) == 0 {
@@ -57,7 +59,9 @@ func (c fetcher) fetchIDs(ctx context.Context, url string) (all []string, _ erro
 			return nil, err
 		}
 		var ids []string
-		if ids, page, err = activitypub.ParseIDs(d.body); err != nil || !activitypub.SameOrigin(d.url, url) || !activitypub.IsMediaType(d.contentType) {
+		ids, page, err = activitypub.ParseIDs(d.body)
+		isAuthentic := activitypub.SameOrigin(d.url, url) && activitypub.IsMediaType(d.contentType)
+		if err != nil || !isAuthentic {
 			return nil, social.Errorf(social.NotFound, "%.100q is not a collection of that server", d.url)
 		}
 		all = append(all, ids...)
@@ -86,7 +90,8 @@ func (c remotePosts) fetchOutbox(ctx context.Context, a account) error {
 	}
 	return withinJob(ctx, func(ctx context.Context) error {
 		var featured []string
-		err := c.fetcher.items(ctx, &activitypub.Object{ID: a.Featured}, a.Origin.URI, social.MaxPins, func(item *activitypub.Object) error {
+		pinned, latest := &activitypub.Object{ID: a.Featured}, &activitypub.Object{ID: a.Outbox}
+		err := c.fetcher.items(ctx, pinned, a.Origin.URI, social.MaxPins, func(item *activitypub.Object) error {
 			p, err := own(ctx, item)
 			featured = append(featured, p.ID)
 			return unlessRefused(err)
@@ -94,10 +99,11 @@ func (c remotePosts) fetchOutbox(ctx context.Context, a account) error {
 		if err == nil && a.Featured != "" {
 			err = c.setPins(ctx, a.ID, featured)
 		}
-		return errors.Join(unlessRefused(err), unlessRefused(c.fetcher.items(ctx, &activitypub.Object{ID: a.Outbox}, a.Origin.URI, maxBackfill, func(item *activitypub.Object) error {
+		latestErr := c.fetcher.items(ctx, latest, a.Origin.URI, maxBackfill, func(item *activitypub.Object) error {
 			_, err := own(ctx, item)
 			return skipped(err)
-		})))
+		})
+		return errors.Join(unlessRefused(err), unlessRefused(latestErr))
 	})
 }
 

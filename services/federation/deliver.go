@@ -106,7 +106,9 @@ func (c deliverer) deliverOnce(ctx context.Context, host string, d schema.Activi
 }
 
 // body returns what a delivery sends, and the post in it, if any.
-func (c deliverer) body(ctx context.Context, d schema.ActivityDelivery, a attempt) (_ []byte, p social.Post, err error) {
+func (c deliverer) body(
+	ctx context.Context, d schema.ActivityDelivery, a attempt,
+) (_ []byte, p social.Post, err error) {
 	if d.Forwards != "" {
 		body, err := c.forwardedBody(ctx, d)
 		return body, p, err
@@ -217,7 +219,9 @@ func (c deliverer) checkReader(ctx context.Context, p social.Post, reader string
 }
 
 // postTo sends an activity, and returns the date of the reply.
-func (c deliverer) postTo(ctx context.Context, d schema.ActivityDelivery, body []byte, headers []activitypub.Header) (date time.Time, _ error) {
+func (c deliverer) postTo(
+	ctx context.Context, d schema.ActivityDelivery, body []byte, headers []activitypub.Header,
+) (date time.Time, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, delivery.Timeout)
 	defer cancel()
 	response, err := c.fetcher.request(ctx, d.Actor, d.Inbox, activitypub.MediaType, body, headers...)

@@ -194,7 +194,8 @@ func (r Reader) Post(ctx context.Context, id string, asActivity bool) (Document,
 	if err != nil {
 		return Document{}, err
 	}
-	document, err := r.renderer.render(p, fmt.Sprint("activity ", asActivity), func() (Document, error) { return public(r.item(ctx, p, asActivity)) })
+	build := func() (Document, error) { return public(r.item(ctx, p, asActivity)) }
+	document, err := r.renderer.render(p, fmt.Sprint("activity ", asActivity), build)
 	document.Private = !p.Visibility.Open()
 	return document, err
 }

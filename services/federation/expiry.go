@@ -168,7 +168,9 @@ func (c expiry) expireAccount(ctx context.Context, id string) error {
 }
 
 // eachPosts visits the posts in a range of author post rows, a page at a time. Unless it is nil, wanted selects rows.
-func (c expiry) eachPosts(ctx context.Context, r store.Range, wanted func(store.Entry) bool, visit func([]social.Post) error) error {
+func (c expiry) eachPosts(
+	ctx context.Context, r store.Range, wanted func(store.Entry) bool, visit func([]social.Post) error,
+) error {
 	return c.pages(ctx, r, func(page []store.Entry) error {
 		var keys []store.Key
 		for _, e := range page {

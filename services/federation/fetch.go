@@ -74,7 +74,9 @@ func (c fetcher) within(s *scope) fetcher {
 }
 
 // request sends a request, signed by an account unless that is "". The caller has admitted the target.
-func (c fetcher) request(ctx context.Context, signer, target, accept string, body []byte, signed ...activitypub.Header) (delivery.Response, error) {
+func (c fetcher) request(
+	ctx context.Context, signer, target, accept string, body []byte, signed ...activitypub.Header,
+) (delivery.Response, error) {
 	method, header, target := "GET", map[string]string{}, activitypub.ASCII(target)
 	if body != nil {
 		method = "POST"

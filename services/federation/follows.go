@@ -12,7 +12,9 @@ import (
 )
 
 // followState reports whether one account follows another, or else since when it asks to.
-func (c *scope) followState(ctx context.Context, follower, followee string) (follows bool, asked hlc.Timestamp, _ error) {
+func (c *scope) followState(
+	ctx context.Context, follower, followee string,
+) (follows bool, asked hlc.Timestamp, _ error) {
 	for range 2 { // one may become the other between two reads
 		rows, err := c.rows.GetMany(consistency.Everyone(ctx), []store.Key{schema.Following(follower, followee), schema.Applied(follower, followee)})
 		if err != nil {

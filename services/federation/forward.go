@@ -81,7 +81,8 @@ func (in inbound) forward(ctx context.Context, p social.Post) error {
 	}
 	origin := in.actor.Origin.Domain
 	to := audience{followersOf: members, wants: func(a account) bool { return a.Origin.Domain != origin }}
-	if err := in.broadcaster.broadcast(ctx, to, topic, schema.ActivityDelivery{Actor: members[0], Activity: in.activity.Original, Forwards: p.ID}); err != nil {
+	d := schema.ActivityDelivery{Actor: members[0], Activity: in.activity.Original, Forwards: p.ID}
+	if err := in.broadcaster.broadcast(ctx, to, topic, d); err != nil {
 		return err
 	}
 	return in.write(ctx, store.Mutation{Key: done, Op: store.Put, Value: schema.Document(received{})})
@@ -103,7 +104,9 @@ func (in inbound) concerned(ctx context.Context, p social.Post, isDelete bool) (
 			members = append(members, parent.Author)
 		}
 	}
-	found, err := in.rows.ScanMany(ctx, schema.Of(schema.FamilyRepost, p.ID, "", false, maxSharers), schema.Of(schema.FamilyCountedQuote, p.ID, "", false, maxSharers))
+	reposts := schema.Of(schema.FamilyRepost, p.ID, "", false, maxSharers)
+	quotes := schema.Of(schema.FamilyCountedQuote, p.ID, "", false, maxSharers)
+	found, err := in.rows.ScanMany(ctx, reposts, quotes)
 	if err != nil {
 		return nil, fmt.Errorf("read who has shared post %s: %w", p.ID, err)
 	}

@@ -181,10 +181,11 @@ func (c inbox) accept(ctx context.Context, signer account, j job) error {
 func (c inbox) jobFor(signer account, a *activitypub.Object, document []byte) (job, error) {
 	isOwn := a.Actor == signer.Origin.URI
 	isBarred := signer.Standing.Hidden() && (!isOwn || !appliesWhileSuspended(signer, a))
+	mayBeLifted := isBarred && signer.SuspendedThere && c.cfg.Now().Sub(signer.Fetched) > suspendedAge
 	switch {
 	case !isOwn && !isForwardable(a):
 		return job{}, unauthenticated("the key belongs to %.100q, who is not the actor", signer.Origin.URI)
-	case isBarred && signer.SuspendedThere && c.cfg.Now().Sub(signer.Fetched) > suspendedAge && c.refetched.add(signer.ID, c.cfg.Now(), suspendedAge):
+	case mayBeLifted && c.refetched.add(signer.ID, c.cfg.Now(), suspendedAge):
 		return job{Actor: signer.ID, Kind: schema.FetchProfile}, nil
 	case handlerOf(a.Type) == nil || isBarred, a.Is("Flag") && c.ruleFor(signer).RejectReports:
 		return job{}, errIgnored

@@ -89,8 +89,11 @@ func (s *Service) openFor(ctx context.Context, who social.Identity, ref string) 
 	return s.resolver.within(c), u, err
 }
 
-func (s *Service) changeMember(ctx context.Context, id string, field store.FieldValue, further ...store.Mutation) (social.User, error) {
-	if err := consistency.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Mutations: append(further, schema.Set(schema.User(id), field))}); err != nil {
+func (s *Service) changeMember(
+	ctx context.Context, id string, field store.FieldValue, further ...store.Mutation,
+) (social.User, error) {
+	change := store.Write{Mutations: append(further, schema.Set(schema.User(id), field))}
+	if err := consistency.WriteEverywhere(ctx, s.cfg.Rows, change); err != nil {
 		return social.User{}, fmt.Errorf("change user %s: %w", id, err)
 	}
 	return s.cfg.Users.Get(ctx, id)

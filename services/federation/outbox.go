@@ -59,7 +59,8 @@ func (c outbox) send(ctx context.Context, j job, a attempt) error {
 		if j.Relays {
 			return c.broadcaster.toRelays(ctx, "delete", literal(j.Actor, deletion))
 		}
-		return c.broadcaster.broadcast(ctx, audience{accounts: j.To, inboxes: j.Inboxes}, "delete", literal(j.Actor, deletion))
+		to := audience{accounts: j.To, inboxes: j.Inboxes}
+		return c.broadcaster.broadcast(ctx, to, "delete", literal(j.Actor, deletion))
 	}
 	return fmt.Errorf("%w: job of the kind %q", schema.ErrMalformed, j.Kind)
 }

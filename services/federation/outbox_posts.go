@@ -66,7 +66,8 @@ func (c outbox) broadcastCreate(ctx context.Context, to audience, p social.Post)
 }
 
 func (c outbox) broadcastUpdate(ctx context.Context, to audience, p social.Post) error {
-	return c.broadcaster.broadcast(ctx, to, "update "+p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: p.UpdatedAt()})
+	update := schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: p.UpdatedAt()}
+	return c.broadcaster.broadcast(ctx, to, "update "+p.ID, update)
 }
 
 func isOnHostOf(a account, addresses []string) bool {
@@ -209,7 +210,8 @@ func (c outbox) sendVote(ctx context.Context, j job) error {
 	for _, choice := range schema.Choices(rows[0], p.Poll.Revision) {
 		id := fmt.Sprintf("%s/votes/%s/%s%d", c.actorURI(j.Actor), p.ID, p.Poll.Revision, choice)
 		vote := doc{"id": id, "type": "Note", "name": p.Poll.Options[choice].Text, "attributedTo": c.actorURI(j.Actor), "inReplyTo": p.Origin.URI, "to": []string{author.Origin.URI}}
-		if err := c.broadcaster.deliverTo(ctx, author, j.Actor, id, c.activity("Create", j.Actor, id+"/activity", vote, author.Origin.URI)); err != nil {
+		create := c.activity("Create", j.Actor, id+"/activity", vote, author.Origin.URI)
+		if err := c.broadcaster.deliverTo(ctx, author, j.Actor, id, create); err != nil {
 			return err
 		}
 	}

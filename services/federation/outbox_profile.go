@@ -56,7 +56,9 @@ func (c outbox) sendProfile(ctx context.Context, j job, a attempt) error {
 	}
 	update := c.activity("Update", j.Actor, fmt.Sprintf("%s#updates/%d", c.actorURI(j.Actor), a.created), actor, activitypub.Public)
 	update["published"], actor["updated"] = timestamp(a.created.Time()), timestamp(a.created.Time())
-	if err := cmp.Or(c.broadcaster.toRelays(ctx, "profile", literal(j.Actor, update)), c.broadcaster.broadcast(ctx, to, "profile", literal(j.Actor, update))); err != nil {
+	d := literal(j.Actor, update)
+	relaysErr := c.broadcaster.toRelays(ctx, "profile", d)
+	if err := cmp.Or(relaysErr, c.broadcaster.broadcast(ctx, to, "profile", d)); err != nil {
 		return err
 	}
 	return record(version)

@@ -30,7 +30,8 @@ func (c outbox) since(ctx context.Context, k store.Key) (hlc.Timestamp, error) {
 // timestamp, because other servers drop an activity that they have seen before. Milliseconds would not do:
 // they stand still after a clock is set back.
 func (u uris) relationTo(j job, kind string, at hlc.Timestamp, object, account string) doc {
-	return u.activity(kind, j.Actor, fmt.Sprintf("%s/%s/%s/%d", u.actorURI(j.Actor), pathOf(kind), j.Subject, at), object, account)
+	id := fmt.Sprintf("%s/%s/%s/%d", u.actorURI(j.Actor), pathOf(kind), j.Subject, at)
+	return u.activity(kind, j.Actor, id, object, account)
 }
 
 func (c outbox) sendLike(ctx context.Context, j job) error {

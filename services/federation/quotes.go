@@ -20,7 +20,9 @@ const quoteRequestSuffix = "/quote-request"
 
 // quotedBy returns the post that a remote post quotes with consent, or the zero post. revoked says that
 // it has no consent, as opposed to one that cannot be checked now.
-func (c remotePosts) quotedBy(ctx context.Context, o *activitypub.Object, p social.Post, depth int) (quoted social.Post, revoked bool, err error) {
+func (c remotePosts) quotedBy(
+	ctx context.Context, o *activitypub.Object, p social.Post, depth int,
+) (quoted social.Post, revoked bool, err error) {
 	if o.Quote.Of == "" || o.Quote.Of == o.ID {
 		return quoted, false, nil
 	}
@@ -102,7 +104,8 @@ func (in inbound) answerRequest(ctx context.Context, prefix string, refersTo fun
 		return err
 	}
 	kind := decision(err == nil && refersTo(p) == target.ID && p.Author == in.actor.ID)
-	answer := in.uris.activity(kind, target.Author, fmt.Sprintf("%s/%s/%s", in.postURI(target.ID), pathOf(kind), social.RemoteID(in.activity.Instrument.ID)), doc{
+	id := fmt.Sprintf("%s/%s/%s", in.postURI(target.ID), pathOf(kind), social.RemoteID(in.activity.Instrument.ID))
+	answer := in.uris.activity(kind, target.Author, id, doc{
 		"id": in.activity.ID, "type": in.activity.Type, "actor": in.actor.Origin.URI, "object": in.object.ID, "instrument": in.activity.Instrument.ID,
 	}, in.actor.Origin.URI)
 	if kind == "Accept" {
@@ -207,7 +210,8 @@ func (c outbox) sendRevocation(ctx context.Context, j job) error {
 	if err != nil {
 		return err
 	}
-	deletion := c.activity("Delete", j.Actor, c.approvalURI(quotedID, quoteID)+"#delete", c.renderer.approval(social.Post{ID: quotedID, Author: j.Actor}, quote))
+	approval := c.renderer.approval(social.Post{ID: quotedID, Author: j.Actor}, quote)
+	deletion := c.activity("Delete", j.Actor, c.approvalURI(quotedID, quoteID)+"#delete", approval)
 	to := audience{accounts: []string{quote.Author}}
 	if quote.Visibility.Open() {
 		deletion["to"], to.followersOf = []string{activitypub.Public}, []string{j.Actor, quote.Author}

@@ -97,11 +97,15 @@ func (s *Remote) RefreshPost(viewer social.Identity, p *social.Post) {
 
 // CompleteThread implements posts.Federation.
 func (s *Remote) CompleteThread(ctx context.Context, p social.Post) {
-	if !p.Visibility.Open() || !s.refresher.mayRefresh(subject{row: schema.Post(p.ID), host: p.Origin.Domain}, threadRefresh) {
+	if !p.Visibility.Open() {
+		return
+	}
+	if !s.refresher.mayRefresh(subject{row: schema.Post(p.ID), host: p.Origin.Domain}, threadRefresh) {
 		return
 	}
 	if c, err := s.open(ctx); err == nil {
-		_ = c.queue(ctx, job{Actor: p.Author, Kind: schema.FetchThread, Subject: p.Origin.URI}) // the thread is served without it
+		fetch := job{Actor: p.Author, Kind: schema.FetchThread, Subject: p.Origin.URI}
+		_ = c.queue(ctx, fetch) // the thread is served without it
 	}
 }
 

@@ -187,7 +187,8 @@ func (s *Service) RemoveRelay(ctx context.Context, who social.Identity, id strin
 		if err := c.leave(ctx, all[i]); err != nil { // first, since it cannot be repeated without the row
 			return err
 		}
-		return s.cfg.Moderation.Administer(tx, who, social.ActRemoveRelay, all[i].URL, store.Mutation{Key: all[i].Key(), Op: store.Remove}, policy.Reload())
+		removal := store.Mutation{Key: all[i].Key(), Op: store.Remove}
+		return s.cfg.Moderation.Administer(tx, who, social.ActRemoveRelay, all[i].URL, removal, policy.Reload())
 	})
 	if err != nil {
 		return err

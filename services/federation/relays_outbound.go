@@ -50,7 +50,8 @@ func (c outbox) relayPost(ctx context.Context, p social.Post, isUpdate bool) err
 	case err != nil || author.Standing == social.Silenced:
 		return unlessRefused(err)
 	case isUpdate:
-		return c.broadcaster.toRelays(ctx, "update "+p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: p.UpdatedAt()})
+		update := schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: p.UpdatedAt()}
+		return c.broadcaster.toRelays(ctx, "update "+p.ID, update)
 	}
 	return c.broadcaster.toRelays(ctx, p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID})
 }

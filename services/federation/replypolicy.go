@@ -14,7 +14,9 @@ import (
 const replyPrefix = "reply-"
 
 // checkReplyPolicy refuses a new remote reply that its parent does not allow. Who follows a remote author is not known here.
-func (c remotePosts) checkReplyPolicy(ctx context.Context, o *activitypub.Object, author account, parent social.Post) error {
+func (c remotePosts) checkReplyPolicy(
+	ctx context.Context, o *activitypub.Object, author account, parent social.Post,
+) error {
 	if parent.Origin != nil {
 		return nil
 	}
@@ -28,7 +30,9 @@ func (c remotePosts) checkReplyPolicy(ctx context.Context, o *activitypub.Object
 }
 
 // acceptReply authorizes a reply that came without a request. GoToSocial 0.20 sends none, but hides the reply until then.
-func (c remotePosts) acceptReply(ctx context.Context, author account, parent social.Post, id string, o *activitypub.Object) error {
+func (c remotePosts) acceptReply(
+	ctx context.Context, author account, parent social.Post, id string, o *activitypub.Object,
+) error {
 	if parent.Origin != nil || parent.ReplyPolicy != social.ReplyFollowers {
 		return nil
 	}

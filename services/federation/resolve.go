@@ -93,7 +93,8 @@ func (c resolver) search(ctx context.Context, who social.Identity, query string)
 		return social.Resolved{User: &u}, err
 	}
 	c.refresher.refresh(profileOf(u), searchRefresh)
-	_ = c.accounts.lookUp(ctx, totalsWait+time.Second, func(ctx context.Context) error { return c.accounts.awaitTotals(ctx, u.ID) }) // it is served without them
+	awaitTotals := func(ctx context.Context) error { return c.accounts.awaitTotals(ctx, u.ID) }
+	_ = c.accounts.lookUp(ctx, totalsWait+time.Second, awaitTotals) // it is served without them
 	if c.backfilled.add(u.ID, c.cfg.Now(), profileAge) {
 		err = c.queue(ctx, job{Actor: u.ID, Kind: schema.FetchOutbox})
 	}

@@ -117,7 +117,9 @@ func (c verifier) fetchSigner(ctx context.Context, s activitypub.Signature, name
 }
 
 // fetchKey fetches the owner of a key, and remembers the outcome. An error is not remembered.
-func (c verifier) fetchKey(ctx context.Context, s activitypub.Signature, name, storedKey string) (k fetchedKey, _ error) {
+func (c verifier) fetchKey(
+	ctx context.Context, s activitypub.Signature, name, storedKey string,
+) (k fetchedKey, _ error) {
 	host := activitypub.Host(s.KeyID)
 	if c.slow.expiry(host).After(c.cfg.Now()) {
 		return k, errSlow

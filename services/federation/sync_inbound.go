@@ -98,7 +98,8 @@ func (in inbound) correctListed(ctx context.Context, actor account, member strin
 	j := job{Actor: member, Kind: schema.SendFollow, Subject: actor.ID}
 	follow := in.relationTo(j, "Follow", hlc.Timestamp(in.cfg.Now().UnixNano()), actor.Origin.URI, actor.Origin.URI)
 	s := sent{ID: fmt.Sprint(follow["id"]), Activity: schema.Document(follow), To: []string{actor.ID}}
-	err := in.write(ctx, store.Mutation{Key: schema.Sent(member, j.Kind, j.Subject), Op: store.Put, If: store.IfAbsent, Value: schema.Document(s)})
+	key := schema.Sent(member, j.Kind, j.Subject)
+	err := in.write(ctx, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent, Value: schema.Document(s)})
 	if errors.Is(err, store.ErrExists) {
 		return nil
 	}

@@ -23,7 +23,9 @@ const (
 )
 
 // parentOf returns the post that a remote post replies to, or the zero post.
-func (c remotePosts) parentOf(ctx context.Context, o *activitypub.Object, author account, depth int) (social.Post, error) {
+func (c remotePosts) parentOf(
+	ctx context.Context, o *activitypub.Object, author account, depth int,
+) (social.Post, error) {
 	if o.InReplyTo == "" || o.InReplyTo == o.ID {
 		return social.Post{}, nil
 	}
@@ -127,7 +129,8 @@ func (c remotePosts) fetchThread(ctx context.Context, uri string) error {
 	return withinJob(ctx, func(ctx context.Context) error {
 		parents, seen := []*activitypub.Object{root}, map[string]bool{root.ID: true}
 		for i := 0; i < len(parents) && len(seen) <= maxReplies; i++ {
-			err := c.fetcher.items(ctx, parents[i].Replies, parents[i].ID, 1+maxReplies-len(seen), func(item *activitypub.Object) error {
+			room := 1 + maxReplies - len(seen)
+			err := c.fetcher.items(ctx, parents[i].Replies, parents[i].ID, room, func(item *activitypub.Object) error {
 				if seen[item.ID] {
 					return nil
 				}

@@ -25,7 +25,9 @@ const (
 type translator struct{ *scope }
 
 // translate sets the content of a post. quoteLinks are the URLs of the post that it quotes, if that is known.
-func (c translator) translate(r *posts.RemotePost, o *activitypub.Object, author account, m mentions, quoteLinks []string) {
+func (c translator) translate(
+	r *posts.RemotePost, o *activitypub.Object, author account, m mentions, quoteLinks []string,
+) {
 	if !o.Is("Page") && c.admit(o.URL) != nil { // it must not pass for one of our pages
 		o.URL = ""
 	}
