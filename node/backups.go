@@ -11,6 +11,7 @@ import (
 	"grapevine/node/ops/backups"
 	"grapevine/node/ops/operator"
 	"grapevine/node/settings"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/transfer/restore"
 	"grapevine/store"
 	"grapevine/store/archive"
@@ -41,11 +42,16 @@ func (n *Node) startBackups(metrics prometheus.Registerer, gatherer *operator.Ga
 		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})
 	var used backupSettings
-	changes := make(chan func(*backups.Config), 1) // the latest
-	n.parts.add("scheduled backups", n.onceServing(func(ctx context.Context) {
-		n.settings.Sync(ctx) // while it was down, backups may have become encrypted, or more may be kept
-		n.scheduled.RunWith(ctx, changes)
-	}))
+	task := n.scheduled.Task()
+	step, isSynced := task.Run, false
+	task.Run = func(ctx context.Context, pass *tasks.Pass) error {
+		if !isSynced { // while the node was down, backups may have become encrypted, or more may be kept
+			n.settings.Sync(ctx)
+			isSynced = true
+		}
+		return step(ctx, pass)
+	}
+	n.periodic = append(n.periodic, task)
 	return n.settings.Watch(config.Backups, func(e *settings.Effective) (func(), error) {
 		next := backupSettings{e.BackupTo, e.BackupKeyID, e.BackupKey, strings.Join(e.BackupRecipients, ","), e.BackupEvery, e.BackupKeep, e.BackupWithoutFiles}
 		if next == used || e.Edge {
@@ -53,12 +59,8 @@ func (n *Node) startBackups(metrics prometheus.Registerer, gatherer *operator.Ga
 		}
 		change, err := n.backupChange(e)
 		return func() {
-			select {
-			case <-changes:
-			default:
-			}
 			used = next
-			changes <- change
+			n.scheduled.Configure(change)
 		}, err
 	})
 }

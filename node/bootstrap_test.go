@@ -140,9 +140,8 @@ func TestFirstNodeRecordsNoProblemDuringBootstrap(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer n.Close()
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		n.Record(ctx)
+		n.Record()
+		time.Sleep(time.Minute)
 		r, reply := httptest.NewRequest(http.MethodGet, "/v1/cluster/events", nil), httptest.NewRecorder()
 		r.Header.Set("Authorization", "Bearer "+config.Secret{1}.OperatorToken())
 		n.Handler().ServeHTTP(reply, r)

@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"grapevine/node/apitypes"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/platform/text"
 )
 
@@ -92,26 +93,29 @@ func (c *certificate) config() *tls.Config {
 	}
 }
 
-// watch reloads the files when their contents change. It does not compare modification
+// task returns the task that reloads the files when their contents change. It does not compare modification
 // times, since files that are replaced through a symbolic link may keep theirs.
-func (c *certificate) watch(ctx context.Context) {
-	tick := time.NewTicker(certificateCheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-		switch changed, err := c.load(); {
-		case err != nil:
-			c.refused.Store(new(err.Error()))
-			c.failures.Inc()
-			c.log.Error("could not load the new certificate; still serving the old one", "error", err, "until", c.current.Load().Leaf.NotAfter)
-		case changed:
-			c.refused.Store(nil)
-			c.log.Info("loaded a new certificate", "subject", c.current.Load().Leaf.Subject.String(), "until", c.current.Load().Leaf.NotAfter)
-		}
+func (c *certificate) task() tasks.Task {
+	return tasks.Task{
+		Name: "reload_certificate", Scope: tasks.Node, Period: certificateCheckInterval, BeforeJoining: true,
+		Run: func(context.Context, *tasks.Pass) error {
+			c.reload() // status reports files that are refused
+			return nil
+		},
+	}
+}
+
+func (c *certificate) reload() {
+	switch changed, err := c.load(); {
+	case err != nil:
+		c.refused.Store(new(err.Error()))
+		c.failures.Inc()
+		c.log.Error("could not load the new certificate; still serving the old one",
+			"error", err, "until", c.current.Load().Leaf.NotAfter)
+	case changed:
+		c.refused.Store(nil)
+		leaf := c.current.Load().Leaf
+		c.log.Info("loaded a new certificate", "subject", leaf.Subject.String(), "until", leaf.NotAfter)
 	}
 }
 

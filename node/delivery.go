@@ -56,6 +56,7 @@ func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker,
 		previews,
 	)...)
 	n.parts.add("outbound delivery", n.onceServing(dispatcher.Run))
-	n.parts.add("the expiry of remote content", n.onceServing(n.federation.Run))
+	n.parts.add("refreshes of remote content", n.onceServing(n.federation.QueueRefreshes))
+	n.periodic = append(n.periodic, n.federation.Sweep())
 	return hooks, pushes
 }

@@ -61,6 +61,8 @@ type Deps struct {
 	History string
 	// RosterFile is the file that remembers former members across restarts; "" means none.
 	RosterFile string
+	// TasksFile is the file that remembers the progress of sweeps across restarts; "" means none.
+	TasksFile string
 	// ClockFile is the file that remembers the time across restarts; "" means none.
 	ClockFile string
 	// AccessFile is the file that remembers the members-only setting across restarts; "" means none.

@@ -19,5 +19,5 @@ func (n *Node) makeEmoji(uploads *media.Service, moderators *moderation.Service)
 			n.logInEnded(ctx, social.Operators)
 		},
 	})
-	n.parts.add("custom emoji", n.onceServing(n.emoji.Run))
+	n.periodic = append(n.periodic, n.emoji.Task())
 }

@@ -39,7 +39,7 @@ func (n *Node) makeFederation(
 ) {
 	n.federation = federation.New(remote, federation.Config{
 		Posts: postService, Media: n.media, Moderation: moderators, Emoji: n.emoji.Current,
-		AtLeader: n.attemptAtLeader, DoubtsTime: n.clock.IsDoubted, MaxInbox: n.cfg.MaxInFlight / 2, Metrics: metrics,
+		AtLeader: n.attemptAtLeader, MaxInbox: n.cfg.MaxInFlight / 2, Metrics: metrics,
 		Partitions: federation.Partitions{
 			Count: n.partitions, Index: n.store.ScanIndexHere, Leads: func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
 		},
@@ -65,20 +65,6 @@ func (n *Node) attemptAtLeader(ctx context.Context, slot store.Slot, job []byte)
 	_, err := n.deps.Transport.Call(ctx, owners[0], protoActivity, job)
 	return err
 }
-
-// checkBlocklists starts the scheduled checks of the block lists that the community subscribes to.
-func (n *Node) checkBlocklists(moderators *moderation.Service) {
-	leads := func(slot store.Slot) bool {
-		p := n.store.Ring().PartitionOf(slot)
-		return n.store.Leads(p) && !n.store.Lags(p)
-	}
-	n.parts.add("the checks of block lists", n.onceServing(func(ctx context.Context) {
-		moderators.CheckBlocklists(ctx, leads, func(err error) { n.log.Warn("could not check a block list; will retry within an hour", "err", err) })
-	}))
-}
-
-// Federation returns the node's part in federation, so that simulations need not wait for a daily sweep.
-func (n *Node) Federation() *federation.Service { return n.federation }
 
 // withWrongDomain adds a problem to those that others reports, if this node's public URL is not the one
 // by which other servers know the community.

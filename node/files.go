@@ -39,23 +39,17 @@ func (n *Node) makeBlocks(metrics prometheus.Registerer) {
 	})
 }
 
-// leadsSlot reports whether this node leads the partition of a slot, and has caught up with it.
-func (n *Node) leadsSlot(slot store.Slot) bool {
-	p := n.store.Ring().PartitionOf(slot)
-	return n.store.Leads(p) && !n.store.Lags(p)
-}
-
 // startFiles starts maintenance of the files whose blocks this node stores, and returns the service
 // that reads and writes files.
 func (n *Node) startFiles() *files.Service {
 	collector := files.NewCollector(files.CollectorConfig{
-		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot,
+		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld,
 		Owners:  n.ownerCount,
-		Changed: n.blocks.Changed, Purged: n.blocks.Purged, Now: n.clock.Earliest, Logger: n.log,
+		Changed: n.blocks.Changed, Purged: n.blocks.Purged, Now: n.deps.Now, Logger: n.log,
 	})
-	uploads := &objects.Expiry{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Log: n.log, Now: n.clock.Earliest}
+	n.periodic = append(n.periodic, collector.Task(), objects.ExpireUploads(n.store, n.deps.Now))
 	for name, run := range map[string]func(context.Context){
-		"file block replication": n.blocks.Run, "file block scrubbing": n.blocks.Scrub, "file cleanup": collector.Run, "expired upload cleanup": uploads.Run,
+		"file block replication": n.blocks.Run, "file block scrubbing": n.blocks.Scrub, "file cleanup": collector.Run,
 	} {
 		n.parts.add(name, n.onceServing(run))
 	}

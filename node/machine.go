@@ -101,6 +101,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	deps.AccessFile = filepath.Join(cfg.Data, "members-only")
 	deps.RulesFile = filepath.Join(cfg.Data, "rules.json")
 	deps.ClockFile = filepath.Join(cfg.Data, "clock")
+	deps.TasksFile = filepath.Join(cfg.Data, "sweeps.json")
 	deps.RosterFile = filepath.Join(cfg.Data, "roster.json")
 	deps.Process, deps.Usage = processMetrics()
 	m.Metrics = append(prometheus.Gatherers{metrics}, deps.Process...)
@@ -209,10 +210,11 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	m.parts.add("the node", m.Node.Close)
 	m.swim.HandleGuests(join.Greeting, m.joinTokens.Serve)
 	m.watchFounding()
-	m.parts.add("load estimation", until(func(ctx context.Context) {
-		m.operator.EstimateLoad(ctx, badgerdb.DefaultMinFreeBytes)
-	}))
-	m.parts.add("the load history", until(m.Record))
+	m.tasks.Start(m.operator.EstimateLoad(badgerdb.DefaultMinFreeBytes))
+	if m.pair != nil {
+		m.tasks.Start(m.pair.task())
+	}
+	m.Record()
 	if err := m.keepCertificate(cfg); err != nil {
 		return err
 	}
@@ -274,7 +276,6 @@ func (m *Machine) listen(cfg config.Config, keyring *secrets.Keyring, metrics pr
 		if err != nil {
 			return err
 		}
-		m.base.add("the certificate", until(pair.watch))
 		m.scheme, encrypted, m.certificate, m.pair = "https://", pair.config(), pair.status, pair
 	}
 	var err error

@@ -35,11 +35,8 @@ func (n *Node) startMedia(
 	})
 	n.media = service
 	n.deps.Transport.Handle(protoMedia, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) { return service.Answer(request) })
-	n.sweep(service.ListSums())
+	n.periodic = append(n.periodic, service.ListSums(), service.ApplyPurges(n.blocks.Purge))
 	n.parts.add("downloads of remote media", service.Close)
-	n.parts.add("purges", n.onceServing(func(ctx context.Context) {
-		service.ApplyPurges(ctx, n.blocks.Purge, func(err error) { n.log.Error("could not delete purged files; will retry", "error", err) })
-	}))
 	promauto.With(metrics).NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "grapevine_federation_media_cache_bytes", Help: "Size of this node's copies of other servers' media.",
 	}, func() float64 { return float64(service.CachedBytes()) })

@@ -65,6 +65,7 @@ import (
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/services/transfer/accountarchive"
@@ -120,6 +121,8 @@ type Node struct {
 	handler    http.Handler
 	started    time.Time
 	parts      closers
+	tasks      *tasks.Runner
+	periodic   []tasks.Task // to start once all parts are made
 
 	clock       *clock.Clock
 	systemClock func() time.Time
@@ -168,11 +171,12 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 	if err := n.openStore(metrics); err != nil {
 		return err
 	}
+	n.tasks = n.newRunner()
 	n.parts.add("the clock", until(n.runClock))
 	n.parts.add("the rotation of the secret", n.onceServing(n.keeper.Run))
 	n.parts.add("the settings of the cluster", n.onceServing(n.settings.Run))
 	n.startJoinTokens()
-	n.parts.add("the upgrade", n.onceServing(n.upgrade.Run))
+	n.periodic = append(n.periodic, n.upgrade.Task())
 	if err := n.openCache(metrics); err != nil {
 		return err
 	}
@@ -198,7 +202,7 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
 	}
-	n.sweep(accounts.EncryptFactors())
+	n.periodic = append(n.periodic, accounts.EncryptFactors())
 	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache})
 	remote, servers := n.makeRemote(accounts, relations)
 	postService := posts.New(posts.Config{
@@ -209,9 +213,8 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 		Steady: n.store.Steady, AlertAutoDelete: accounts.AlertAutoDelete,
 	})
 	timelines := n.startTimelines(postService)
-	n.parts.add("the rules of the community", n.onceServing(rules.Run))
-	n.parts.add("poll closing", n.onceSureOfTime(func(ctx context.Context) { postService.ClosePolls(ctx, n.store, n.leadsSlot) }))
-	n.parts.add("pending mentions", n.onceServing(func(ctx context.Context) { postService.CompleteMentions(ctx, n.store, n.leadsSlot) }))
+	n.periodic = append(n.periodic, rules.Tasks()...)
+	n.periodic = append(n.periodic, postService.ClosePolls(), postService.CompleteMentions())
 	if err := n.startFanout(metrics); err != nil {
 		return err
 	}
@@ -231,7 +234,7 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Web: servers, Ended: n.logInEnded, Now: n.deps.Now,
 		Inbox: inbox, Object: n.publishedObject, Backups: n.backupsHolding, UntrustedProxy: n.cfg.HasUntrustedProxy(),
 	}
-	n.startModeration(moderators, previewService)
+	n.periodic = append(n.periodic, append(moderators.Tasks(), n.timers(moderators, previewService))...)
 	n.makeEmoji(uploads, moderators)
 	n.makeFederation(metrics, remote, postService, moderators)
 	archives := &accountarchive.Service{
@@ -240,7 +243,7 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 		Limit: publishing.NewLimit(n.cfg.PostsPerMinute), Federation: n.federation, Dir: n.deps.Uploads,
 	}
 	news := &announcements.Service{Rows: n.store, Admins: moderators, Users: accounts, Now: n.deps.Now, IsCustomEmoji: n.emoji.Has}
-	n.parts.add("the events of announcements", until(news.Run))
+	n.periodic = append(n.periodic, news.Task())
 	scheduler := n.startOwnJobs(broker, postService, archives, moderators)
 	hooks, pushes := n.startDelivery(metrics, broker, accounts, content{inbox, postService, signer, moderators}, previewService.Kind())
 	feed, err := n.startChanges(metrics)
@@ -352,6 +355,9 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 	})
 	n.handler = activitypub.New(gw, n.federation, takeovers.IsEmpty).Before(site.Before(apps.Before(v1)))
 	n.parts.add("forwarded requests", gw.AcceptForwarded(n.handler))
+	n.parts.add("the history", n.saveHistory)
+	n.tasks.Start(n.periodic...)
+	n.parts.add("periodic tasks", n.tasks.Close)
 	return nil
 }
 
@@ -431,7 +437,7 @@ func (n *Node) startOperator(
 		Finalized: n.isFinalized, BlockBytes: n.blocks.Bytes, Rows: n.store, Secrets: encrypted, Hold: restore.Hold,
 	})
 	if after := n.cfg.ReplaceAfter; after > 0 {
-		n.parts.add("replacing nodes", n.onceServing(func(ctx context.Context) { n.operator.ReplaceDown(ctx, after) }))
+		n.periodic = append(n.periodic, n.operator.ReplaceDown(after))
 	}
 }
 
@@ -507,8 +513,15 @@ func (n *Node) Handler() http.Handler { return n.handler }
 // ID returns the node's identity.
 func (n *Node) ID() p2p.NodeID { return n.deps.Transport.Self() }
 
-// Record records the node's load and events until ctx ends. See Deps.History.
-func (n *Node) Record(ctx context.Context) { n.operator.Record(ctx) }
+// Record starts to record the node's load and events. See Deps.History.
+func (n *Node) Record() { n.tasks.Start(n.operator.Past().Start()...) }
+
+func (n *Node) saveHistory() error {
+	if err := n.operator.Past().Save(); err != nil { // not worth a failed shutdown
+		n.log.Warn("could not save the node's history", "error", err)
+	}
+	return nil
+}
 
 // Active reports whether the node is a full member of the ring and has caught up.
 func (n *Node) Active() bool { return n.store.Active() }

@@ -10,7 +10,7 @@ import (
 func (n *Node) startRestoring(accounts *users.Service, relations *graph.Service) {
 	n.restoring = &restore.Service{
 		Store: n.store, Users: accounts, Graph: relations, Buckets: n.objects, Jobs: n.jobs,
-		Leads: n.leadsSlot, Now: n.deps.Now, Log: n.log,
+		Now: n.deps.Now, Log: n.log,
 	}
-	n.parts.add("the expiry of deleted accounts' records", n.onceServing(n.restoring.Run))
+	n.periodic = append(n.periodic, n.restoring.ExpireTies())
 }

@@ -12,7 +12,6 @@ import (
 	"grapevine/p2p"
 	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/sweep"
 	"grapevine/store/replica"
 	"grapevine/store/ring"
 )
@@ -64,12 +63,6 @@ func (n *Node) allHaveIndexes() bool {
 }
 
 func (n *Node) isFinalized() bool { return n.version.Enables(schema.RingSteps) }
-
-// sweep runs a task on the rows of earlier releases.
-func (n *Node) sweep(task sweep.Task) {
-	sweeper := &sweep.Sweeper{Task: task, View: n.store.View, Partitions: n.partitions, Leads: n.store.Leads, Logger: n.log}
-	n.parts.add("the sweep of "+task.Name, n.onceServing(sweeper.Run))
-}
 
 // withRefusedNodes adds a problem for each running node that is too old to be a member.
 func (n *Node) withRefusedNodes(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {

@@ -62,7 +62,6 @@ func (n *Node) shareAccess() (err error) {
 		}
 		return nil, nil
 	})
-	s.parts.add("the members-only setting", s.onceServing(s.policy.WatchAccess))
 	return nil
 }
 

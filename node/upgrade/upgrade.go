@@ -14,6 +14,7 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/ring"
@@ -85,26 +86,20 @@ func (t *Tracker) raise(version int) error {
 	return nil
 }
 
-// Run finalizes the upgrade once all nodes allow it. It returns when any node has done so, or ctx ends.
-func (t *Tracker) Run(ctx context.Context) {
-	if t.cfg.Version >= schema.Version {
-		return
+// Task returns the task that finalizes the upgrade once all nodes allow it. It ends when any node has done so.
+func (t *Tracker) Task() tasks.Task {
+	run := func(ctx context.Context) error {
+		if t.cfg.Version >= schema.Version {
+			return tasks.ErrDone
+		}
+		if _, err := t.advance(ctx, false); err != nil || !t.isFinalized() {
+			return err
+		}
+		return tasks.ErrDone
 	}
-	updates, stop := t.cfg.Members.Updates()
-	defer stop()
-	for {
-		if _, err := t.advance(ctx, false); err != nil {
-			t.cfg.Log.Warn("could not finalize the upgrade; will retry", "error", err)
-		}
-		if t.isFinalized() {
-			return
-		}
-		select {
-		case <-updates:
-		case <-time.After(pollEvery):
-		case <-ctx.Done():
-			return
-		}
+	return tasks.Task{
+		Name: "finalize_upgrade", Scope: tasks.Node, Period: pollEvery, Retry: pollEvery, Wake: t.cfg.Members.Updates,
+		Run: tasks.Plain(run),
 	}
 }
 

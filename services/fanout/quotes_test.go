@@ -1,12 +1,12 @@
 package fanout_test
 
 import (
-	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -56,9 +56,8 @@ func TestAFollowersOnlyRepostIsDeletedWithItsOriginal(t *testing.T) {
 func TestAnEditedPollEndsOnceAndWithoutVotesForItsFormerOptions(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
-		ctx, stop := context.WithCancel(w.t.Context())
-		defer stop()
-		go w.posts.ClosePolls(ctx, localIndex{w.rows}, func(store.Slot) bool { return true })
+		ctx := w.t.Context()
+		servicetest.Host{Store: w.rows}.Run(w.t, w.posts.ClosePolls())
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		post := w.post(ann, social.NewPost{Text: "which?", Poll: &social.NewPoll{Options: []string{"a", "b"}, Duration: time.Minute}})
 		edit := func() {

@@ -9,6 +9,7 @@ import (
 
 	"grapevine/services/fanout"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -75,20 +76,12 @@ func TestTheLatestEditNotifiesThoseWhoHadReposted(t *testing.T) {
 	})
 }
 
-// localIndex implements posts.Deadlines.
-type localIndex struct{ store.Rows }
-
-func (h localIndex) ScanIndexHeld(r store.IndexRange) ([]store.Entry, error) {
-	entries, _, err := h.ScanIndex(context.Background(), r)
-	return entries, err
-}
-
 func TestTheEndOfAPollNotifiesAuthorAndVotersEvenWithoutItsLeader(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ctx, stop := context.WithCancel(w.t.Context())
 		defer stop()
-		go w.posts.ClosePolls(ctx, localIndex{w.rows}, func(store.Slot) bool { return false })
+		servicetest.Host{Store: w.rows, Follows: true}.Run(w.t, w.posts.ClosePolls())
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		ask := func(open time.Duration) string {
 			id := w.post(ann, social.NewPost{Text: "which?", Poll: &social.NewPoll{Options: []string{"a", "b"}, EndsAt: time.Now().Add(open)}})

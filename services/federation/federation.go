@@ -14,7 +14,7 @@ import (
 	"grapevine/store"
 )
 
-// Config holds what a Service needs besides its Remote. Only AtLeader, DoubtsTime and Metrics are optional.
+// Config holds what a Service needs besides its Remote. Only AtLeader and Metrics are optional.
 type Config struct {
 	Posts      *posts.Service
 	Media      Media
@@ -22,8 +22,6 @@ type Config struct {
 	Emoji      func() *emoji.Set // returns the current custom emoji
 	// AtLeader calls Attempt on the leader of a slot. If it is nil, every activity is queued.
 	AtLeader func(ctx context.Context, slot store.Slot, job []byte) error
-	// DoubtsTime reports whether Now may be far ahead, so that nothing must expire. Nil means never.
-	DoubtsTime func() bool
 	// MaxInbox is the maximum number of activities that the node receives at once.
 	MaxInbox   int
 	Partitions Partitions

@@ -3,6 +3,7 @@ package federation
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -115,4 +116,28 @@ func metricsOf(servers []social.Server) (all []prometheus.Metric) {
 		gauge(failureDesc, max(s.LastFailure.Unix(), 0), s.Host)
 	}
 	return all
+}
+
+// Partitions gives access to the partitions that this node leads.
+type Partitions struct {
+	Count func() int
+	Leads func(store.Partition) bool
+	// Index scans an indexed family in some partitions of this node's data.
+	Index func(store.IndexRange, []store.Partition) ([]store.Entry, error)
+}
+
+// each visits the rows of an indexed family in some partitions that follow a key. It goes on after an error of
+// visit, and returns the first.
+func (ps Partitions) each(ctx context.Context, f store.Family, after string, in []store.Partition, visit func(store.Entry) error) (failed error) {
+	for more := len(in) > 0; more; {
+		entries, err := ps.Index(store.IndexRange{Family: f, After: after, Limit: chunk}, in)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return fmt.Errorf("list %s: %w", schema.KindOf(f).Name, err)
+		}
+		for _, e := range entries {
+			failed, after = cmp.Or(failed, visit(e)), e.Key.Sort
+		}
+		more = len(entries) == chunk
+	}
+	return failed
 }

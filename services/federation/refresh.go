@@ -126,8 +126,8 @@ func (r *refresher) refresh(what subject, when occasion) {
 	}
 }
 
-// queueRefreshes turns notes into jobs, until ctx ends.
-func (s *Service) queueRefreshes(ctx context.Context) {
+// QueueRefreshes turns notes into jobs, until ctx ends.
+func (s *Service) QueueRefreshes(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/services/federation"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
@@ -151,7 +152,7 @@ func (w *inboundWorld) aSuspensionThatWasNotSentIsSentByTheSweep() {
 	w.setMode(social.FederationOpen)
 	for range 2 {
 		for _, n := range w.Nodes {
-			w.Succeeds(n.Federation().Sweep(w.ctx))
+			w.Succeeds(n.Tasks().SweepNow(w.ctx, federation.SweepName))
 		}
 		w.rest()
 	}

@@ -12,6 +12,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/services/federation"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
@@ -107,7 +108,7 @@ func (w *inboundWorld) sweep(days int) {
 	w.T.Helper()
 	w.advance(time.Duration(days) * day)
 	for _, n := range w.Nodes {
-		w.Succeeds(n.Federation().Sweep(w.ctx))
+		w.Succeeds(n.Tasks().SweepNow(w.ctx, federation.SweepName))
 	}
 	time.Sleep(6 * time.Second)
 }
@@ -136,7 +137,7 @@ func (w *inboundWorld) nothingExpiresWhileANodeMayHaveABookmark() {
 	time.Sleep(time.Minute)
 	for _, n := range w.Nodes {
 		if n.Up {
-			w.Succeeds(n.Federation().Sweep(w.ctx))
+			w.Succeeds(n.Tasks().SweepNow(w.ctx, federation.SweepName))
 		}
 	}
 	w.Start(down)

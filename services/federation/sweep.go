@@ -3,15 +3,14 @@ package federation
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"grapevine/services/accounts/users"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -23,76 +22,30 @@ const (
 	serverRetention = 90 * 24 * time.Hour
 )
 
-// Partitions gives access to the partitions that this node leads.
-type Partitions struct {
-	Count func() int
-	Leads func(store.Partition) bool
-	// Index scans an indexed family in some partitions of this node's data.
-	Index func(store.IndexRange, []store.Partition) ([]store.Entry, error)
-}
+// SweepName is the name of the task that Sweep returns.
+const SweepName = "expire_remote_content"
 
-// each visits the rows of an indexed family in some partitions that follow a key. It goes on after an error of
-// visit, and returns the first.
-func (ps Partitions) each(ctx context.Context, f store.Family, after string, in []store.Partition, visit func(store.Entry) error) (failed error) {
-	for more := len(in) > 0; more; {
-		entries, err := ps.Index(store.IndexRange{Family: f, After: after, Limit: chunk}, in)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return fmt.Errorf("list %s: %w", schema.KindOf(f).Name, err)
-		}
-		for _, e := range entries {
-			failed, after = cmp.Or(failed, visit(e)), e.Key.Sort
-		}
-		more = len(entries) == chunk
-	}
-	return failed
-}
-
-// Run sweeps each partition that this node leads once a day, and refreshes what members look at, until ctx ends.
-func (s *Service) Run(ctx context.Context) {
-	var refreshing sync.WaitGroup
-	defer refreshing.Wait()
-	refreshing.Go(func() { s.queueRefreshes(ctx) })
-	partitions := s.cfg.Partitions.Count()
-	turn := sweepEvery / time.Duration(partitions)
-	turns := time.NewTicker(turn)
-	defer turns.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-turns.C: // the time selects the partition, so a restart does not begin again
-			if s.cfg.DoubtsTime != nil && s.cfg.DoubtsTime() {
-				continue
-			}
-			if err := s.sweep(ctx, store.Partition(now.UnixNano()/int64(turn)%int64(partitions))); err != nil && ctx.Err() == nil {
-				s.cfg.Log.Warn("could not remove all expired remote content; will retry in a day", "err", err)
-			}
-		}
-	}
-}
-
-// Sweep does at once what Run does in the course of a day.
-func (s *Service) Sweep(ctx context.Context) (err error) {
-	for p := range s.cfg.Partitions.Count() {
-		err = cmp.Or(err, s.sweep(ctx, store.Partition(p)))
-	}
-	return err
-}
-
-// sweep applies the rules for domains to a partition's remote accounts, removes what has expired or has been
+// Sweep returns the task that applies the rules for domains to remote accounts, removes what has expired or has been
 // suspended for long enough, and sends the suspensions that other servers have not been told of.
-func (s *Service) sweep(ctx context.Context, p store.Partition) error {
-	ps, in := s.cfg.Partitions, []store.Partition{p}
-	if !ps.Leads(p) || !s.cfg.Rules.HasFederated(ctx) {
+func (s *Service) Sweep() tasks.Task {
+	return tasks.Task{
+		Name: SweepName, Scope: tasks.Partition, Period: sweepEvery, Destroys: true, Run: s.sweep,
+		Sweeps: true, Delay: 10 * time.Minute, Takes: 6 * time.Hour,
+	}
+}
+
+func (s *Service) sweep(ctx context.Context, pass *tasks.Pass) error {
+	if !s.cfg.Rules.HasFederated(ctx) {
 		return nil
 	}
-	if err := s.cfg.Rules.Refresh(consistency.Majority(ctx)); err != nil { // on the smaller side of a split, members may be acting unseen
-		return nil
+	// On the smaller side of a split, members may be acting unseen.
+	if err := s.cfg.Rules.Refresh(consistency.Majority(ctx)); err != nil {
+		return err
 	}
 	c := s.expiry.within(s.with(s.cfg.Rules.KnownFederation()))
 	return cmp.Or(
-		ps.each(ctx, schema.FamilyUser, "", in, func(e store.Entry) error { return c.sweepAccount(ctx, e) }),
-		ps.each(ctx, schema.FamilyServer, "", in, func(e store.Entry) error { return c.sweepServer(ctx, e) }))
+		pass.Each(ctx, schema.FamilyUser, func(e store.Entry) error { return c.sweepAccount(ctx, e) }),
+		pass.Each(ctx, schema.FamilyServer, func(e store.Entry) error { return c.sweepServer(ctx, e) }))
 }
 
 func (c expiry) sweepAccount(ctx context.Context, e store.Entry) (err error) {

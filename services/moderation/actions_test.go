@@ -161,8 +161,8 @@ func TestAccountsThatAnEarlierReleaseHidAreRecountedOnceAfterTheUpgrade(t *testi
 				changed[schema.First(keys[0])]++
 			}
 		})
-		w.Recount(w.ctx)
-		w.Recount(w.ctx)
+		mustGet(0, w.Recount(w.ctx))
+		mustGet(0, w.Recount(w.ctx))
 		w.wantText("1 1 open", len(changed), changed[w.bob.User], mustGet(w.Settings(w.ctx)).SignUp)
 	})
 }

@@ -108,23 +108,9 @@ func (s *Service) countWaiting(ctx context.Context, who social.Identity) (map[st
 // unattended is what the email of closeIfUnattended is about.
 const unattended = "unattended"
 
-// WatchAttendance changes open sign-up to approval when that is due, until ctx ends. leads reports whether this node leads a slot.
-func (s *Service) WatchAttendance(ctx context.Context, leads func(store.Slot) bool) {
-	turns := time.NewTicker(10 * time.Minute)
-	defer turns.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-turns.C:
-		}
-		if leads(schema.Staff().Slot) {
-			_ = s.closeIfUnattended(store.WithRequest(ctx, &store.Request{})) // the next turn tries again
-		}
-	}
-}
-
+// closeIfUnattended changes open sign-up to approval, if that is due.
 func (s *Service) closeIfUnattended(ctx context.Context) error {
+	ctx = store.WithRequest(ctx, &store.Request{})
 	if due, err := s.Policy.IsUnattended(consistency.Majority(ctx)); err != nil || !due {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/lookup"
@@ -19,25 +18,19 @@ import (
 // actions of silenced and suspended accounts. Up to rules version 3, there was no list of staff. Up to data format 4,
 // suspensions blocked no mailboxes.
 
-// replayRetry is the pause before each attempt of Recount and ListStaff.
-const replayRetry = 5 * time.Second
-
-// Recount takes the accounts that an earlier release has silenced or suspended out of counts. It
-// returns when the work is done or ctx ends.
-func (s *Service) Recount(ctx context.Context) {
-	retry(ctx, func() error { return s.replay(ctx, "recounted", s.touch, social.ActSilence, social.ActSuspend) })
+// Recount takes the accounts that an earlier release has silenced or suspended out of counts.
+func (s *Service) Recount(ctx context.Context) error {
+	return s.replay(ctx, "recounted", s.touch, social.ActSilence, social.ActSuspend)
 }
 
 // ListStaff adds the moderators and admins of an earlier release to the list of staff.
-// It returns when the work is done or ctx ends.
-func (s *Service) ListStaff(ctx context.Context) {
-	retry(ctx, func() error { return s.replay(ctx, "staff listed", s.recordRole, social.ActRole) })
+func (s *Service) ListStaff(ctx context.Context) error {
+	return s.replay(ctx, "staff listed", s.recordRole, social.ActRole)
 }
 
-// BlockMailboxes blocks the mailboxes of the accounts that an earlier release has suspended.
-// It returns when the work is done or ctx ends.
-func (s *Service) BlockMailboxes(ctx context.Context) {
-	retry(ctx, func() error { return s.replay(ctx, "mailboxes blocked", s.blockMailboxes, social.ActSuspend) })
+// blockSuspendedMailboxes blocks the mailboxes of the accounts that an earlier release has suspended.
+func (s *Service) blockSuspendedMailboxes(ctx context.Context) error {
+	return s.replay(ctx, "mailboxes blocked", s.blockMailboxes, social.ActSuspend)
 }
 
 func (s *Service) blockMailboxes(ctx context.Context, user string) error {
@@ -57,19 +50,6 @@ func (s *Service) blockMailboxes(ctx context.Context, user string) error {
 		break
 	}
 	return err
-}
-
-func retry(ctx context.Context, attempt func() error) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(replayRetry):
-		}
-		if attempt() == nil {
-			return
-		}
-	}
 }
 
 // replay visits each account that has one of some actions in the log. An empty setting with the given

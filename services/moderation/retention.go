@@ -1,43 +1,37 @@
 package moderation
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/sweep"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-// Retention returns the task that deletes evidence and IP addresses when their time is over. now must not be ahead.
-func (s *Service) Retention(now func() time.Time) sweep.Task {
+// retention returns the task that deletes evidence and IP addresses when their time is over.
+func (s *Service) retention() tasks.Task {
 	expire := map[store.Family]func(context.Context, store.Entry, time.Time) ([]store.Mutation, error){
 		schema.FamilyReport: s.expireReport, schema.FamilyEvidence: s.expireCase, schema.FamilyUsedIP: s.expireIP,
 	}
-	return sweep.Task{
-		Name: "evidence and IP addresses", Delay: 10 * time.Minute, Families: func(f store.Family) bool { return expire[f] != nil },
-		Fix: func(ctx context.Context, page []store.Entry) (fixed int, _ error) {
-			for _, e := range page {
-				ms, err := expire[e.Key.Family](ctx, e, now())
-				if errors.Is(err, errOwnerMissing) {
-					continue // until the next sweep
-				}
-				if err == nil && len(ms) > 0 {
-					_, err = s.Rows.Write(ctx, store.Write{Mutations: ms})
-					fixed++
-				}
-				if unlessMissing(err) != nil {
-					return fixed, err
-				}
+	expires := func(f store.Family) bool { return expire[f] != nil }
+	task := tasks.Sweep("expire_evidence_and_ips", expires, func(ctx context.Context, page []store.Entry) (failed error) {
+		for _, e := range page {
+			ms, err := expire[e.Key.Family](ctx, e, s.Now())
+			if err == nil && len(ms) > 0 {
+				_, err = s.Rows.Write(ctx, store.Write{Mutations: ms})
 			}
-			return fixed, nil
-		},
-	}
+			failed = cmp.Or(failed, unlessMissing(err))
+		}
+		return failed
+	})
+	task.Destroys = true
+	return task
 }
 
 // expireReport dismisses a report that has kept its evidence for too long, and deletes a resolved one that has outlived its account.
@@ -73,16 +67,11 @@ func (s *Service) expireCase(ctx context.Context, e store.Entry, now time.Time) 
 	return []store.Mutation{{Key: e.Key, Op: store.Remove}}, nil // file cleanup then removes its copies
 }
 
-var errOwnerMissing = errors.New("an owner of the report is unreachable")
-
 // isOpenOnAll asks every owner of a report, since any may have an appeal or a decision that needs the evidence.
 func (s *Service) isOpenOnAll(ctx context.Context, report string) (bool, error) {
 	rows, err := consistency.FromAll(ctx, func(ctx context.Context) ([]crdt.Row, error) {
 		return s.Rows.GetMany(ctx, []store.Key{schema.Report(social.ReportOpen, report)})
 	})
-	if errors.Is(err, store.ErrUnavailable) {
-		err = errOwnerMissing
-	}
 	return err == nil && rows[0].Exists(), err
 }
 

@@ -28,7 +28,7 @@ func TestModeratorsOfAnEarlierReleaseAreListed(t *testing.T) {
 	inWorld(t, func(w *world) {
 		mustGet(w.SetRole(w.ctx, operator, "@ada", social.RoleMember))
 		mustGet(w.rows.Write(w.ctx, store.Write{Mutations: []store.Mutation{{Key: schema.Role(w.mia.User), Op: store.Remove}}}))
-		w.ListStaff(w.ctx)
+		mustGet(0, w.ListStaff(w.ctx))
 		if got := w.rows.Keys(schema.FamilyRole); len(got) != 1 || got[0] != schema.Role(w.mia.User) {
 			w.t.Errorf("the list has %v", got)
 		}

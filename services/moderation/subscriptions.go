@@ -318,29 +318,15 @@ func (s *Service) overrule(ctx context.Context, domain string) (ms []store.Mutat
 	return ms, err
 }
 
-// CheckBlocklists checks each list when it is due, until ctx ends. leads reports whether this node leads a slot.
-func (s *Service) CheckBlocklists(ctx context.Context, leads func(store.Slot) bool, failed func(error)) {
-	turns := time.NewTicker(time.Minute)
-	defer turns.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-turns.C:
-		}
-		if !leads(schema.Blocklists().Slot) {
-			continue
-		}
-		entries, err := s.Rows.Scan(ctx, schema.Blocklists())
-		for _, e := range entries {
-			if sub, malformed := schema.DecodeDocument[subscription](e.Row); malformed == nil && s.isDue(sub) {
-				err = errors.Join(err, s.checkOnSchedule(store.WithRequest(ctx, &store.Request{}), sub))
-			}
-		}
-		if err != nil && ctx.Err() == nil {
-			failed(err)
+// checkBlocklists checks the lists that are due.
+func (s *Service) checkBlocklists(ctx context.Context) error {
+	entries, err := s.Rows.Scan(ctx, schema.Blocklists())
+	for _, e := range entries {
+		if sub, malformed := schema.DecodeDocument[subscription](e.Row); malformed == nil && s.isDue(sub) {
+			err = errors.Join(err, s.checkOnSchedule(store.WithRequest(ctx, &store.Request{}), sub))
 		}
 	}
+	return err
 }
 
 func (s *Service) isDue(sub subscription) bool {

@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -28,18 +27,17 @@ import (
 // Cluster is a cluster of complete nodes on a simulated network, served over HTTP on the
 // loopback address.
 type Cluster struct {
-	T             testing.TB
-	Net           *simnet.Network
-	Nodes         []*node.Node
-	URLs          []string
-	ids           []p2p.NodeID
-	up            []bool
-	HistoryDir    string // directory with one history file for each node
-	stopRecording []func()
-	PublicURL     string
-	Copies        int               // 0 means the default
-	Servers       fediverse.Network // other ActivityPub servers
-	Poster        delivery.Poster   // takes webhooks and push messages; nil sends them
+	T          testing.TB
+	Net        *simnet.Network
+	Nodes      []*node.Node
+	URLs       []string
+	ids        []p2p.NodeID
+	up         []bool
+	HistoryDir string // directory with one history file for each node
+	PublicURL  string
+	Copies     int               // 0 means the default
+	Servers    fediverse.Network // other ActivityPub servers
+	Poster     delivery.Poster   // takes webhooks and push messages; nil sends them
 }
 
 // NewCluster starts n nodes. Prepare runs first, and can write their history files.
@@ -77,10 +75,7 @@ func (v *Cluster) start(id p2p.NodeID) {
 	if err != nil {
 		v.T.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(v.T.Context())
-	var recording sync.WaitGroup
-	recording.Go(func() { n.Record(ctx) })
-	v.stopRecording = append(v.stopRecording, func() { cancel(); recording.Wait() })
+	n.Record()
 	server := httptest.NewServer(n.Handler())
 	v.T.Cleanup(server.CloseClientConnections)
 	v.Nodes, v.ids, v.up = append(v.Nodes, n), append(v.ids, id), append(v.up, true)
@@ -91,14 +86,12 @@ func (v *Cluster) start(id p2p.NodeID) {
 func (v *Cluster) Crash(i int) {
 	v.Net.Crash(v.ids[i])
 	v.up[i] = false
-	v.stopRecording[i]()
 	_ = v.Nodes[i].Close() // its network is gone already
 }
 
 func (v *Cluster) close() {
 	for i, n := range v.Nodes {
 		if v.up[i] {
-			v.stopRecording[i]()
 			_ = n.Close()
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
+	"grapevine/services/platform/tasks"
 	"grapevine/store"
 	"grapevine/store/archive"
 )
@@ -83,7 +84,11 @@ type Worker struct {
 	audited uint64
 	auditAt time.Time
 
+	changed chan struct{} // signals a change
+
 	mu        sync.Mutex
+	change    func(*Config) // that is not applied yet
+	cancel    func()        // ends the step in progress
 	busy      bool
 	isDamaged bool      // the newest backup that was verified cannot be restored
 	idle      bool      // another node takes the backups
@@ -94,37 +99,39 @@ type Worker struct {
 	total     int       // failures since the start
 }
 
-// New returns a worker that already responds to other nodes. Call Run to start taking backups.
+// New returns a worker that already responds to other nodes. Its Task takes the backups.
 func New(cfg Config) *Worker {
 	w := &Worker{cfg: cfg, named: cfg.Now().Truncate(time.Second)} // its last run may have used this second
+	w.changed, w.cancel = make(chan struct{}, 1), func() {}
 	cfg.Transport.Handle(protoBackups, w.answer)
 	cfg.Metrics.MustRegister(metrics{w})
 	return w
 }
 
-// RunWith is like Run, and starts afresh after each change to the configuration.
-func (w *Worker) RunWith(ctx context.Context, changes <-chan func(*Config)) {
-	for ctx.Err() == nil {
-		running, stop := context.WithCancel(ctx)
-		var ended sync.WaitGroup
-		ended.Go(func() { w.Run(running) })
-		change := func(*Config) {}
-		select {
-		case change = <-changes:
-		case <-ctx.Done():
-		}
-		stop()
-		ended.Wait()
-		w.configure(change)
+// Configure changes the configuration before the next step, and cancels the backup in progress.
+func (w *Worker) Configure(change func(*Config)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.change = change
+	w.cancel()
+	select {
+	case w.changed <- struct{}{}:
+	default:
 	}
 }
 
-func (w *Worker) configure(change func(*Config)) {
+// begin applies the last change of the configuration. It returns a context that ends with the next one.
+func (w *Worker) begin(ctx context.Context) (_ context.Context, cancel func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	change(&w.cfg)
-	w.retry, w.last, w.made, w.auditAt = time.Time{}, time.Time{}, time.Time{}, time.Time{}
-	w.unverified, w.damage, w.isDamaged, w.failed, w.failures = nil, nil, false, nil, 0
+	if w.change != nil {
+		w.change(&w.cfg)
+		w.retry, w.last, w.made, w.auditAt = time.Time{}, time.Time{}, time.Time{}, time.Time{}
+		w.unverified, w.damage, w.isDamaged, w.failed, w.failures = nil, nil, false, nil, 0
+	}
+	ctx, w.cancel = context.WithCancel(ctx)
+	w.change = nil
+	return ctx, w.cancel
 }
 
 func (w *Worker) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
@@ -138,17 +145,33 @@ func (w *Worker) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte
 	return json.Marshal(answer{Takes: mine && w.failed == nil && w.cfg.Able(), Busy: mine && w.busy})
 }
 
-// Run takes backups until ctx ends.
-func (w *Worker) Run(ctx context.Context) {
-	for w.cfg.Storage != nil {
-		next := time.NewTimer(w.step(ctx))
-		select {
-		case <-next.C:
-		case <-ctx.Done():
-			next.Stop()
-			return
+// TaskName is the name of Task.
+const TaskName = "back_up"
+
+// Task returns the task that takes backups. It runs on every node, since the one that is responsible may be unable to.
+func (w *Worker) Task() tasks.Task {
+	run := func(ctx context.Context, pass *tasks.Pass) error {
+		ctx, cancel := w.begin(ctx)
+		defer cancel()
+		if w.cfg.Storage == nil {
+			return nil
 		}
+		pass.Next(w.step(ctx))
+		return w.failure()
 	}
+	return tasks.Task{
+		Name: TaskName, Scope: tasks.Node, Period: checkInterval, Takes: 24 * time.Hour, Wake: tasks.On(w.changed), Run: run,
+	}
+}
+
+// failure returns why the last attempt has failed, unless another node has taken over.
+func (w *Worker) failure() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.idle {
+		return nil
+	}
+	return w.failed
 }
 
 // step takes a backup if one is due and this node is responsible for it. It returns the delay until

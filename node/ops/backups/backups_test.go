@@ -21,6 +21,7 @@ import (
 	"grapevine/node/ops/backups"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/platform/servicetest"
 	"grapevine/store/archive"
 	"grapevine/store/backupstore"
 )
@@ -65,9 +66,12 @@ func (c *cluster) start(id p2p.NodeID, change func(*backups.Config)) *backups.Wo
 		change(&cfg)
 	}
 	w := backups.New(cfg)
+	task := w.Task()
+	task.Delay = time.Minute // until the nodes know each other
+	stop := servicetest.Host{}.Run(c, task)
 	c.runs.Go(func() {
-		time.Sleep(time.Minute) // until the nodes know each other
-		w.Run(c.ctx)
+		<-c.ctx.Done()
+		stop()
 	})
 	return w
 }

@@ -23,6 +23,7 @@ import (
 	"grapevine/node/ops/backups"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/platform/servicetest"
 	"grapevine/store/archive"
 	"grapevine/store/backupstore"
 	"grapevine/testnet/testenv"
@@ -57,7 +58,6 @@ func (s *simulation) start(n *simulatedNode) {
 	if err != nil {
 		s.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
 	peer := n.net.Join(n.id, p2p.Addrs{})
 	w := backups.New(backups.Config{
 		Storage: intercepted{storage, func(ctx context.Context, op, name string, do func() error) error {
@@ -68,12 +68,13 @@ func (s *simulation) start(n *simulatedNode) {
 		Transport: peer.Transport(), Members: peer.Members(), Now: time.Now,
 		Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	})
-	var running sync.WaitGroup
-	running.Go(func() { w.Run(ctx) })
+	stop := servicetest.Host{}.Run(s, w.Task())
 	n.crash = func() {
-		cancel()
+		var stopping sync.WaitGroup
+		stopping.Go(stop)
+		synctest.Wait()
 		n.net.Crash(n.id)
-		running.Wait()
+		stopping.Wait()
 	}
 }
 

@@ -40,22 +40,22 @@ func (h *History) load() error {
 	return nil
 }
 
-func (h *History) save() {
+// Save writes the history to its file.
+func (h *History) Save() error {
 	if h.cfg.File == "" {
-		return
+		return nil
 	}
 	now := saved{Load: map[string]apitypes.NodeHistory{}, Events: h.Events()}
 	for _, s := range spans {
 		now.Load[s.name] = h.Load(s.name, time.Time{})
 	}
 	b, err := json.Marshal(now)
-	if err == nil {
-		temporary := h.cfg.File + ".new"
-		if err = os.WriteFile(temporary, b, 0o600); err == nil {
-			err = os.Rename(temporary, h.cfg.File)
-		}
-	}
 	if err != nil {
-		h.cfg.Log.Warn("could not save the node's history", "error", err)
+		return err
 	}
+	temporary := h.cfg.File + ".new"
+	if err := os.WriteFile(temporary, b, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(temporary, h.cfg.File)
 }

@@ -10,6 +10,7 @@ import (
 
 	"grapevine/crdt/hlc"
 	"grapevine/node/apitypes"
+	"grapevine/services/platform/tasks"
 )
 
 // saveEvery is the interval between two saves, and so the most that a crash can lose.
@@ -53,48 +54,40 @@ func New(cfg Config) *History {
 	return h
 }
 
-// Run records until ctx ends, and then saves.
-func (h *History) Run(ctx context.Context) {
-	updates, stop := h.cfg.Updates()
-	defer stop()
-	defer h.save()
-	var following sync.WaitGroup
-	following.Go(func() { h.follow(ctx) })
-	defer following.Wait()
+// Start notes that the node has started, and returns the tasks that record from then on. Call Save after they end.
+func (h *History) Start() []tasks.Task {
 	h.mu.Lock()
+	defer h.mu.Unlock()
 	h.events.add(h.cfg.Now(), apitypes.EventStarted, h.cfg.Node, "this node started")
-	h.mu.Unlock()
-	next := time.NewTimer(0)
-	defer next.Stop()
-	saved := h.cfg.Now()
-	for {
-		select {
-		case <-next.C:
-			h.measure(ctx)
-			now := h.cfg.Now()
-			next.Reset(hlc.UntilNext(now, finest))
-			if now.Sub(saved) >= saveEvery {
-				h.save()
-				saved = now
-			}
-		case <-updates:
-		case <-ctx.Done():
-			return
-		}
-		members, problems := h.cfg.Members(ctx), h.cfg.Problems(ctx)
-		h.mu.Lock()
-		h.events.observe(h.cfg.Now(), members, problems)
-		h.mu.Unlock()
+	all := []tasks.Task{
+		{Name: "record_load", Period: finest, Run: h.measure},
+		{Name: "record_events", Period: finest, Wake: h.cfg.Updates, Run: h.observe},
+		{Name: "record_neighbours", Period: finest, Run: h.follow},
+		{Name: "save_history", Period: saveEvery, Delay: saveEvery, Run: func(context.Context, *tasks.Pass) error {
+			return h.Save()
+		}},
 	}
+	for i := range all {
+		all[i].Scope, all[i].BeforeJoining = tasks.Node, true
+	}
+	return all
 }
 
-func (h *History) measure(ctx context.Context) {
+func (h *History) observe(ctx context.Context, pass *tasks.Pass) error {
+	members, problems := h.cfg.Members(ctx), h.cfg.Problems(ctx)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.events.observe(h.cfg.Now(), members, problems)
+	pass.Next(hlc.UntilNext(h.cfg.Now(), finest))
+	return nil
+}
+
+func (h *History) measure(ctx context.Context, pass *tasks.Pass) error {
 	load, err := h.cfg.Load(ctx)
-	if err != nil {
-		h.cfg.Log.Warn("could not record the load", "error", err)
-		return
-	}
 	now := h.cfg.Now()
+	if pass.Next(hlc.UntilNext(now, finest)); err != nil {
+		return err
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if before := h.tracks[0].before; before.Node != "" && h.tracks[0].number(now) != h.tracks[0].last {
@@ -103,6 +96,7 @@ func (h *History) measure(ctx context.Context) {
 	for _, t := range h.tracks {
 		t.record(now, load)
 	}
+	return nil
 }
 
 // Latest returns the rates of the latest step, or nil if they are stale.

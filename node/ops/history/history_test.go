@@ -14,6 +14,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/ops/history"
+	"grapevine/services/platform/servicetest"
 )
 
 // world is what a node under test sees.
@@ -82,14 +83,14 @@ func (w *world) open(file string) *history.History {
 }
 
 // run records during f.
-func run(h *history.History, f func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var done sync.WaitGroup
-	done.Go(func() { h.Run(ctx) })
+func run(t *testing.T, h *history.History, f func()) {
+	stop := servicetest.Host{}.Run(t, h.Start()...)
 	synctest.Wait()
 	f()
-	cancel()
-	done.Wait()
+	stop()
+	if err := h.Save(); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestLoadHistorySurvivesRestart(t *testing.T) {
@@ -98,10 +99,10 @@ func TestLoadHistorySurvivesRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		w.rate = 50
-		run(w.open(file), func() { time.Sleep(20 * time.Hour) })
+		run(t, w.open(file), func() { time.Sleep(20 * time.Hour) })
 		w = newWorld()
 		h := w.open(file)
-		run(h, func() { time.Sleep(3 * time.Hour) })
+		run(t, h, func() { time.Sleep(3 * time.Hour) })
 		for span, want := range map[string]int{client.SpanHour: 360, client.SpanDay: 690, client.SpanWeek: 92} {
 			got := h.Load(span, time.Time{})
 			if n := len(got.At); n < want-3 || n > want || n != len(got.Figures["requests_per_s"]) || !slices.IsSorted(got.At) {
@@ -133,8 +134,8 @@ func TestLoadHistoryIsCopiedToPrecedingNodes(t *testing.T) {
 		w.members = append(w.members, client.Member{ID: "d", RingState: "active", Alive: true})
 		w.others = map[string]*history.History{"b": b, "d": b}
 		h := w.open("")
-		run(h, func() {
-			run(b, func() { time.Sleep(2 * time.Hour) })
+		run(t, h, func() {
+			run(t, b, func() { time.Sleep(2 * time.Hour) })
 			w.change(func() { w.members[1].Alive = false; delete(w.others, "b") })
 			time.Sleep(10 * time.Minute)
 		})
@@ -152,7 +153,7 @@ func TestEventIsRecordedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		h := w.open("")
-		run(h, func() {
+		run(t, h, func() {
 			w.change(func() { w.members[1].Alive = false })
 			w.change(func() { w.members[2].Alive = false })
 			w.change(func() { w.members[1].Alive, w.members[2].Alive = true, true })
@@ -194,7 +195,7 @@ func TestEventsAreLimitedAndDamagedFileIsTolerated(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
-		run(w.open(file), func() {
+		run(t, w.open(file), func() {
 			for range 300 {
 				w.change(func() { w.members[1].Alive = !w.members[1].Alive })
 			}

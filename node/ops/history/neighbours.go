@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/node/apitypes"
+	"grapevine/services/platform/tasks"
 )
 
 const (
@@ -16,21 +17,12 @@ const (
 	retry      = time.Second // while there are too few neighbours, or one did not respond
 )
 
-// follow polls the load of the neighbours until ctx ends.
-func (h *History) follow(ctx context.Context) {
-	for {
-		wait := retry
-		if h.ask(ctx) {
-			wait = finest
-		}
-		next := time.NewTimer(wait)
-		select {
-		case <-next.C:
-		case <-ctx.Done():
-			next.Stop()
-			return
-		}
+// follow polls the load of the neighbours. One that does not respond is reported elsewhere.
+func (h *History) follow(ctx context.Context, pass *tasks.Pass) error {
+	if !h.ask(ctx) {
+		pass.Next(retry)
 	}
+	return nil
 }
 
 // ask fetches the latest steps of the neighbours, and reports whether there are enough neighbours

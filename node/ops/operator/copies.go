@@ -10,6 +10,7 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/ops/health"
 	"grapevine/p2p"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/replica"
@@ -41,13 +42,10 @@ func (s *Service) ChangeRing(ctx context.Context, patch apitypes.RingPatch) (api
 // replaceCheck is the longest time between two checks of a member that is down.
 const replaceCheck = 15 * time.Second
 
-// ReplaceDown has the other nodes make up the copies of each member that stays down for a time, until ctx ends.
-// The node must know the ring.
-func (s *Service) ReplaceDown(ctx context.Context, after time.Duration) {
-	updates, stop := s.cfg.Members.Updates()
-	defer stop()
+// ReplaceDown returns the task that has the other nodes make up the copies of each member that stays down for a time.
+func (s *Service) ReplaceDown(after time.Duration) tasks.Task {
 	downSince := map[p2p.NodeID]time.Time{}
-	for {
+	run := func(ctx context.Context) error {
 		down := s.replaceable()
 		maps.DeleteFunc(downSince, func(id p2p.NodeID, _ time.Time) bool { return !slices.Contains(down, id) })
 		var noRoom []p2p.NodeID
@@ -65,12 +63,11 @@ func (s *Service) ReplaceDown(ctx context.Context, after time.Duration) {
 			}
 		}
 		s.notReplaced.Store(&noRoom)
-		select {
-		case <-updates:
-		case <-time.After(min(after/4, replaceCheck)):
-		case <-ctx.Done():
-			return
-		}
+		return nil // a node that is not replaced is still reported as down
+	}
+	return tasks.Task{
+		Name: "replace_down_nodes", Scope: tasks.Node, Period: min(after/4, replaceCheck), Wake: s.cfg.Members.Updates,
+		Run: tasks.Plain(run),
 	}
 }
 

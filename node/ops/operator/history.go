@@ -41,8 +41,8 @@ func (s *Service) newHistory() *history.History {
 	})
 }
 
-// Record records this node's load and events until ctx ends.
-func (s *Service) Record(ctx context.Context) { s.past.Run(ctx) }
+// Past returns the record of this node's load and events.
+func (s *Service) Past() *history.History { return s.past }
 
 // ownProblems returns this node's problems, except reports that other nodes are down.
 func (s *Service) ownProblems(ctx context.Context) []apitypes.HealthProblem {

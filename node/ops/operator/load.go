@@ -10,6 +10,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"grapevine/node/apitypes"
+	"grapevine/services/platform/tasks"
 )
 
 // Load implements httpapi.Inspector. It reads the metrics that /metrics exports.
@@ -139,26 +140,23 @@ type loadSample struct {
 	cores             float64
 }
 
-// EstimateLoad updates the load estimate periodically until ctx ends. Spare is the reserved free
+// EstimateLoad returns the task that updates the load estimate. Spare is the reserved free
 // disk space, in bytes, that the node never uses.
-func (s *Service) EstimateLoad(ctx context.Context, spare int64) {
-	tick := time.NewTicker(estimateEvery)
-	defer tick.Stop()
-	before, err := s.sampleLoad(spare)
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
+func (s *Service) EstimateLoad(spare int64) tasks.Task {
+	var before *loadSample
+	run := func(context.Context) error {
+		now, err := s.sampleLoad(spare)
+		if err != nil {
+			return err
 		}
-		now, failed := s.sampleLoad(spare)
-		switch {
-		case failed != nil:
-			s.cfg.Log.Warn("the load cannot be estimated", "error", failed)
-		case err == nil:
-			s.load.Store(estimate(before, now))
+		if before != nil {
+			s.load.Store(estimate(*before, now))
 		}
-		before, err = now, failed
+		before = &now
+		return nil
+	}
+	return tasks.Task{
+		Name: "estimate_load", Scope: tasks.Node, Period: estimateEvery, BeforeJoining: true, Run: tasks.Plain(run),
 	}
 }
 

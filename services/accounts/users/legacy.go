@@ -1,6 +1,7 @@
 package users
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -10,7 +11,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/sweep"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
 	"grapevine/store"
@@ -28,23 +29,18 @@ func passwordForms(password string) []string {
 }
 
 // EncryptFactors returns the task that encrypts the secrets of authenticators.
-func (s *Service) EncryptFactors() sweep.Task {
-	return sweep.Task{
-		Name: "second factors", Delay: 2 * time.Second, // until then, backups have them as they are
-		Families: func(f store.Family) bool { return f == schema.FamilyCredential },
-		Fix: func(ctx context.Context, page []store.Entry) (fixed int, _ error) {
-			for _, e := range page {
-				if len(s.sealedFactors(e)) == 0 {
-					continue
-				}
-				if err := s.encryptFactors(ctx, e.Key); err != nil {
-					return fixed, err
-				}
-				fixed++
+func (s *Service) EncryptFactors() tasks.Task {
+	isCredential := func(f store.Family) bool { return f == schema.FamilyCredential }
+	task := tasks.Sweep("encrypt_second_factors", isCredential, func(ctx context.Context, page []store.Entry) (err error) {
+		for _, e := range page {
+			if len(s.sealedFactors(e)) > 0 {
+				err = cmp.Or(err, s.encryptFactors(ctx, e.Key))
 			}
-			return fixed, nil
-		},
-	}
+		}
+		return err
+	})
+	task.Delay = 2 * time.Second // until then, backups have them as they are
+	return task
 }
 
 func (s *Service) encryptFactors(ctx context.Context, credential store.Key) error {

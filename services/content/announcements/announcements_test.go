@@ -50,7 +50,7 @@ func TestScheduledAnnouncementIsShownAndStreamedFromItsTimeUntilItsEnd(t *testin
 	inCommunity(t, func(t *testing.T, s *announcements.Service, ada social.Identity) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		go s.Run(ctx)
+		servicetest.Host{}.Run(t, s.Task())
 		must(s.Create(ctx, operator, social.NewAnnouncement{Text: "from before"}))
 		w := s.Watch(ctx)
 		defer w.Close()

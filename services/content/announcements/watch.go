@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -62,7 +63,7 @@ func (s *Service) Watch(ctx context.Context) *Watcher {
 	defer w.lock()()
 	if w.watchers++; w.watchers == 1 {
 		w.coming = &batch{ready: make(chan struct{})}
-		s.changes(ctx) // nobody was watching when these happened
+		_, _ = s.changes(ctx) // nobody was watching when these happened
 	}
 	return &Watcher{w, w.coming}
 }
@@ -85,40 +86,38 @@ func (w *Watcher) Close() {
 	w.watch.watchers--
 }
 
-// Run sends events to watchers until ctx ends.
-func (s *Service) Run(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(watchInterval):
-			s.broadcast(ctx)
-		}
+// Task returns the task that sends events to watchers.
+func (s *Service) Task() tasks.Task {
+	return tasks.Task{
+		Name: "stream_announcements", Scope: tasks.Node, Period: watchInterval, Retry: watchInterval,
+		Run: tasks.Plain(s.broadcast),
 	}
 }
 
-func (s *Service) broadcast(ctx context.Context) {
+func (s *Service) broadcast(ctx context.Context) error {
 	w := &s.watch
 	defer w.lock()()
 	if w.watchers == 0 {
-		return
+		return nil
 	}
-	if events := s.changes(ctx); len(events) > 0 {
+	events, err := s.changes(ctx)
+	if len(events) > 0 {
 		b := w.coming
 		w.coming = &batch{ready: make(chan struct{})}
 		b.events, b.next = events, w.coming
 		close(b.ready)
 	}
+	return err
 }
 
 // changes returns the events since its last successful call. It reads from a majority, so that an owner
 // which is behind undoes nothing. The caller holds the lock.
-func (s *Service) changes(ctx context.Context) (events []Event) {
+func (s *Service) changes(ctx context.Context) (events []Event, _ error) {
 	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, nil), watchTimeout)
 	defer cancel()
 	now, err := consistency.Latest(ctx, s.current)
 	if err != nil {
-		return nil // the next call catches up
+		return nil, err
 	}
 	before := map[string]social.Announcement{}
 	for _, a := range s.watch.last {
@@ -134,7 +133,7 @@ func (s *Service) changes(ctx context.Context) (events []Event) {
 		}
 	}
 	s.watch.last = now
-	return events
+	return events, nil
 }
 
 // recounted returns an event for each emoji whose count has changed.

@@ -19,6 +19,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -73,24 +74,23 @@ func (s *Service) Reload() {
 	}
 }
 
-// Run keeps Current up to date until ctx ends.
-func (s *Service) Run(ctx context.Context) {
-	for {
-		wait := reloadEvery
-		all, err := consistency.Latest(ctx, s.read) // one owner that lags would bring back deleted emoji
-		switch last := s.Current(); {
-		case err != nil:
-			wait = retryAfter
-		case last == nil || !slices.Equal(all, last.all):
-			s.current.Store(&Set{all})
-		}
-		select {
-		case <-time.After(wait):
-		case <-s.changed:
-		case <-ctx.Done():
-			return
-		}
+// Task returns the task that keeps Current up to date.
+func (s *Service) Task() tasks.Task {
+	return tasks.Task{
+		Name: "refresh_emoji", Scope: tasks.Node, Period: reloadEvery, Retry: retryAfter, Wake: tasks.On(s.changed),
+		Run: tasks.Plain(s.refresh),
 	}
+}
+
+func (s *Service) refresh(ctx context.Context) error {
+	all, err := consistency.Latest(ctx, s.read) // one owner that lags would bring back deleted emoji
+	if err != nil {
+		return err
+	}
+	if last := s.Current(); last == nil || !slices.Equal(all, last.all) {
+		s.current.Store(&Set{all})
+	}
+	return nil
 }
 
 func (s *Service) read(ctx context.Context) ([]social.Emoji, error) {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/sweep"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -79,35 +79,33 @@ func listing(id string, m schema.Medium) (ms []store.Mutation) {
 }
 
 // ListSums returns the task that adds the listing of files that lack it, such as restored ones.
-func (s *Service) ListSums() sweep.Task {
-	return sweep.Task{
-		Name: "sums of media", Delay: 10 * time.Minute,
-		Families: func(f store.Family) bool { return f == schema.FamilyFile },
-		Fix: func(ctx context.Context, page []store.Entry) (int, error) {
-			var ms []store.Mutation
-			var keys []store.Key
-			for _, e := range page {
-				m, _, _ := schema.DecodeMedium(e.Key.Sort, e.Row) // any other file has no hashes
-				for _, put := range listing(e.Key.Sort, m) {
-					ms, keys = append(ms, put), append(keys, put.Key)
-				}
-			}
-			if len(keys) == 0 || !s.cfg.Version.Enables(schema.FileSums) {
-				return 0, nil
-			}
-			rows, err := s.cfg.Rows.GetMany(ctx, keys)
-			var missing []store.Mutation
-			for i, row := range rows {
-				if !row.Exists() {
-					missing = append(missing, ms[i])
-				}
-			}
-			if err == nil && len(missing) > 0 {
-				_, err = s.cfg.Rows.Write(ctx, store.Write{Mutations: missing})
-			}
-			return len(missing), err
-		},
+func (s *Service) ListSums() tasks.Task {
+	return tasks.Sweep("list_media_sums", func(f store.Family) bool { return f == schema.FamilyFile }, s.listSums)
+}
+
+func (s *Service) listSums(ctx context.Context, files []store.Entry) error {
+	var ms []store.Mutation
+	var keys []store.Key
+	for _, e := range files {
+		m, _, _ := schema.DecodeMedium(e.Key.Sort, e.Row) // any other file has no hashes
+		for _, put := range listing(e.Key.Sort, m) {
+			ms, keys = append(ms, put), append(keys, put.Key)
+		}
 	}
+	if len(keys) == 0 || !s.cfg.Version.Enables(schema.FileSums) {
+		return nil
+	}
+	rows, err := s.cfg.Rows.GetMany(ctx, keys)
+	var missing []store.Mutation
+	for i, row := range rows {
+		if !row.Exists() {
+			missing = append(missing, ms[i])
+		}
+	}
+	if err == nil && len(missing) > 0 {
+		_, err = s.cfg.Rows.Write(ctx, store.Write{Mutations: missing})
+	}
+	return err
 }
 
 // Hashes identifies the content of files, of which some may be gone or not be media. If thorough, it also downloads

@@ -14,6 +14,7 @@ import (
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -137,29 +138,29 @@ func (s *Service) readPurges(ctx context.Context) error {
 	return nil
 }
 
-// ApplyPurges deletes purged content from this node, until ctx ends. purgeBlocks gets all blocks that were ever purged.
-func (s *Service) ApplyPurges(ctx context.Context, purgeBlocks func(map[store.BlockID]bool) error, failed func(error)) {
-	for applied := (*purges)(nil); ; {
+// ApplyPurges returns the task that deletes purged content from this node. purgeBlocks gets all blocks that were ever
+// purged. A moderator's order does not depend on the clock, so the task does not wait for that.
+func (s *Service) ApplyPurges(purgeBlocks func(map[store.BlockID]bool) error) tasks.Task {
+	var applied *purges
+	run := func(ctx context.Context) error {
 		reading, cancel := context.WithTimeout(ctx, purgePoll)
-		_ = s.readPurges(reading) // the next turn tries again
+		unread := s.readPurges(reading)
 		cancel()
-		if known := s.purges.Load(); known != applied {
-			blocks := map[store.BlockID]bool{}
-			for name := range known.names {
-				if id, err := store.ParseBlockID(name); err == nil {
-					blocks[id] = true
-				}
-			}
-			if err := errors.Join(purgeBlocks(blocks), s.cache.removeAll(ctx, s.isPurgedCopy)); err == nil {
-				applied = known
-			} else if ctx.Err() == nil {
-				failed(err)
+		known := s.purges.Load()
+		if known == applied {
+			return unread
+		}
+		blocks := map[store.BlockID]bool{}
+		for name := range known.names {
+			if id, err := store.ParseBlockID(name); err == nil {
+				blocks[id] = true
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(purgePoll):
+		if err := errors.Join(purgeBlocks(blocks), s.cache.removeAll(ctx, s.isPurgedCopy)); err != nil {
+			return fmt.Errorf("delete purged files: %w", err)
 		}
+		applied = known
+		return unread
 	}
+	return tasks.Task{Name: "apply_purges", Scope: tasks.Node, Period: purgePoll, Retry: purgePoll, Run: tasks.Plain(run)}
 }

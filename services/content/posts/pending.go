@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -16,10 +17,7 @@ import (
 // A post is accepted although a name in it is unreachable. A row records the name until it can be looked up. Fan-out does
 // not wait for that, because a change that it postpones holds its cursor back.
 
-const (
-	pendingInterval = 2 * time.Second
-	pendingAtOnce   = 500
-)
+const pendingInterval = 2 * time.Second
 
 // pendingMentions returns the rows for the names in a post's text that resolveNames has left out of users.
 func pendingMentions(id, t string, hosts []string, users map[string]string) (ms []store.Mutation) {
@@ -35,24 +33,20 @@ func pendingMentions(id, t string, hosts []string, users map[string]string) (ms 
 	return ms
 }
 
-// CompleteMentions adds pending mentions to their posts, until ctx ends. Its arguments are those of ClosePolls.
-func (s *Service) CompleteMentions(ctx context.Context, held HeldRows, leads func(store.Slot) bool) {
-	for after := ""; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pendingInterval):
-		}
-		page, _ := held.ScanIndexHeld(store.IndexRange{Family: schema.FamilyPendingMention, After: after, Limit: pendingAtOnce})
-		if after = ""; len(page) == pendingAtOnce {
-			after = page[len(page)-1].Key.Sort
-		}
+// CompleteMentions returns the task that adds pending mentions to their posts.
+func (s *Service) CompleteMentions() tasks.Task {
+	run := func(ctx context.Context, pass *tasks.Pass) error {
 		failed := map[string]bool{}
-		for _, e := range page {
-			if name := schema.Other(e.Key); leads(e.Key.Slot) && !failed[name] {
-				failed[name] = s.resolveMention(store.WithRequest(ctx, new(store.Request)), e) != nil // a request waits for no dead owner
+		return pass.Each(ctx, schema.FamilyPendingMention, func(e store.Entry) (err error) {
+			if name := schema.Other(e.Key); !failed[name] {
+				err = s.resolveMention(store.WithRequest(ctx, new(store.Request)), e) // a request waits for no dead owner
+				failed[name] = err != nil
 			}
-		}
+			return err
+		})
+	}
+	return tasks.Task{
+		Name: "complete_mentions", Scope: tasks.Partition, Period: pendingInterval, Retry: pendingInterval, Run: run,
 	}
 }
 

@@ -7,18 +7,20 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/sweep"
+	"grapevine/services/platform/tasks"
 	"grapevine/store"
 )
 
-// RemoveStoredHomes returns the task that removes the rows of stored home timelines.
-func RemoveStoredHomes(rows store.Rows) sweep.Task {
-	return sweep.Task{Name: "stored home timelines", Delay: time.Minute, Families: schema.IsStoredHome, Fix: func(ctx context.Context, page []store.Entry) (int, error) {
+// RemoveStoredHomes returns the task that removes the rows of stored home timelines, which nothing reads.
+func RemoveStoredHomes(rows store.Rows) tasks.Task {
+	task := tasks.Sweep("remove_stored_homes", schema.IsStoredHome, func(ctx context.Context, page []store.Entry) error {
 		var w store.Write
 		for _, e := range page {
 			w.Mutations = append(w.Mutations, store.Mutation{Key: e.Key, Op: store.Remove})
 		}
 		_, err := rows.Write(ctx, w)
-		return len(page), err
-	}}
+		return err
+	})
+	task.Delay = time.Minute
+	return task
 }

@@ -2,14 +2,13 @@ package objects_test
 
 import (
 	"errors"
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"grapevine/services/integrations/objects"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 func TestIncompleteUploadExpiresAfterAWeek(t *testing.T) {
@@ -23,14 +22,7 @@ func TestIncompleteUploadExpiresAfterAWeek(t *testing.T) {
 			w.must(err)
 			return id
 		}
-		expiry := &objects.Expiry{
-			Rows: w.rows, Leads: func(store.Slot) bool { return true }, Log: slog.New(slog.DiscardHandler),
-			Held: func(r store.IndexRange) ([]store.Entry, error) {
-				entries, _, err := w.rows.ScanIndex(t.Context(), r)
-				return entries, err
-			},
-		}
-		go expiry.Run(t.Context())
+		servicetest.Host{Store: w.rows}.Run(t, objects.ExpireUploads(w.rows, time.Now))
 		old := begin()
 		time.Sleep(24 * time.Hour)
 		recent := begin()

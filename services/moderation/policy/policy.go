@@ -21,6 +21,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -81,22 +82,25 @@ func (s *Service) Invalidate(keys []store.Key) {
 	}
 }
 
-// Run refreshes the rules on an idle node until ctx ends, so that the node has them if it is cut
-// off.
-func (s *Service) Run(ctx context.Context) {
-	for {
-		wait := idleAge
-		if _, err := s.read(ctx); err != nil && s.last.Load() == nil {
-			wait = maxAge
-		}
-		s.Staff(ctx)
-		s.recordAttendance(ctx)
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-			return
-		}
+// Tasks returns those that keep the rules current on an idle node, so that it has them if it is cut off.
+func (s *Service) Tasks() []tasks.Task {
+	return []tasks.Task{
+		{Name: "refresh_rules", Scope: tasks.Node, Period: idleAge, Run: s.refreshIdle},
+		{
+			Name: "refresh_members_only", Scope: tasks.Node, Period: idleAge, Retry: maxAge,
+			Wake: tasks.On(s.access.wakeUps()), Run: tasks.Plain(s.watchAccess),
+		},
 	}
+}
+
+func (s *Service) refreshIdle(ctx context.Context, pass *tasks.Pass) error {
+	_, err := s.read(ctx)
+	if !s.IsLoaded() {
+		pass.Next(maxAge)
+	}
+	s.Staff(ctx)
+	s.recordAttendance(ctx)
+	return err
 }
 
 // cached returns the cached rules, after trying to refresh them if they are stale.

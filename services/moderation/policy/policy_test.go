@@ -104,7 +104,7 @@ func TestARestartedNodeAppliesSavedRulesButAdmitsNobodyByThem(t *testing.T) {
 		}, store.Mutation{
 			Key: schema.TakeoverSetting(), Op: store.Put, Value: schema.Document(schema.Takeover{Run: 1}),
 		})
-		go c.Run(ctx)
+		servicetest.Host{}.Run(c.t, c.Tasks()...)
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if len(saves) != 1 {
@@ -283,7 +283,7 @@ func TestIsolatedNodeAppliesLastKnownRules(t *testing.T) {
 		c.filter("block", "spam")
 		c.set(social.SettingsPatch{SignUp: new(social.SignUpClosed)})
 		knew, never, spam := c.nonOwner(), c.nonOwner(), social.Post{Text: "spam"}
-		go knew.Run(c.t.Context())
+		servicetest.Host{}.Run(c.t, knew.Tasks()...)
 		synctest.Wait()
 		c.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
 		time.Sleep(time.Hour)

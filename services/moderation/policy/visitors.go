@@ -86,13 +86,13 @@ type accessCache struct {
 	changes   atomic.Uint64             // of the row on this node
 	readAfter atomic.Uint64             // changes before that read
 	confirmed atomic.Bool               // by an owner or another node, since this one started
-	cutOff    atomic.Bool               // WatchAccess cannot read the row, and keeps trying
+	cutOff    atomic.Bool               // watchAccess cannot read the row, and keeps trying
 
 	makeWoken sync.Once
 	woken     chan struct{}
 }
 
-// wakeUps returns the channel on which WatchAccess waits.
+// wakeUps returns the channel on which watchAccess waits.
 func (c *accessCache) wakeUps() chan struct{} {
 	c.makeWoken.Do(func() { c.woken = make(chan struct{}, 1) })
 	return c.woken
@@ -122,7 +122,7 @@ func (s *Service) AdmitVisitor(ctx context.Context) error {
 	if c := &s.access; c.stale() && (!c.cutOff.Load() || c.known.Load() == nil) {
 		// Others wait for the same read, so one client's session or disconnection must not affect it.
 		if s.refreshAccess(store.WithRequest(context.WithoutCancel(ctx), nil)) != nil {
-			c.wake() // from now on WatchAccess waits for the owners, not the visitors
+			c.wake() // from now on watchAccess waits for the owners, not the visitors
 		}
 	}
 	switch a, known := s.KnownAccess(); {
@@ -173,20 +173,11 @@ func (s *Service) adopt(a Access, refuted *Access) bool {
 	return true
 }
 
-// WatchAccess keeps the setting current on a node without visitors, until ctx ends.
-func (s *Service) WatchAccess(ctx context.Context) {
-	for {
-		failed, wait := s.refreshAccess(ctx) != nil, idleAge
-		if s.access.cutOff.Store(failed); failed {
-			wait = maxAge
-		}
-		select {
-		case <-time.After(wait):
-		case <-s.access.wakeUps():
-		case <-ctx.Done():
-			return
-		}
-	}
+// watchAccess keeps the setting current on a node without visitors.
+func (s *Service) watchAccess(ctx context.Context) error {
+	err := s.refreshAccess(ctx)
+	s.access.cutOff.Store(err != nil)
+	return err
 }
 
 // refreshAccess reads the setting, or waits for the read that is in progress. If that fails on a node that

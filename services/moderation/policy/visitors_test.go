@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
 	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -69,7 +70,7 @@ func TestVisitorsDoNotWaitForOwnersThatStaySilent(t *testing.T) {
 		knew.wantVisitor(nil)
 		silent := &slowRows{c.rows, time.Hour}
 		knew.Rows, never.Rows = silent, silent
-		go knew.WatchAccess(c.t.Context())
+		servicetest.Host{}.Run(c.t, knew.Tasks()...)
 		time.Sleep(time.Minute)
 		for began := time.Now(); time.Since(began) < 5*time.Second; time.Sleep(100 * time.Millisecond) {
 			asked := time.Now()

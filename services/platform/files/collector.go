@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/platform/logtail"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -20,7 +21,6 @@ const (
 	// unreferencedGrace is how long a file's rows are kept after UnreferencedTTL, because a request
 	// that has already found the file may still mark it as kept.
 	unreferencedGrace = time.Hour
-	sweepRows         = 200
 	readChunk         = 1000 // changes read at once
 	consumer          = "files"
 )
@@ -31,9 +31,6 @@ type CollectorConfig struct {
 	Rows store.Rows
 	// Held reads this node's rows of an indexed family.
 	Held func(store.IndexRange) ([]store.Entry, error)
-	// Leads reports whether this node is the first reachable owner of a slot's partition and has
-	// caught up with it.
-	Leads func(store.Slot) bool
 	// Owners returns how many nodes own a slot.
 	Owners func(store.Slot) int
 	// Changed is called with the blocks whose uses have changed.
@@ -47,8 +44,7 @@ type CollectorConfig struct {
 // Collector notifies a node's block store of changes in which blocks are used, and removes
 // unreferenced files and those with a purged block.
 type Collector struct {
-	cfg   CollectorConfig
-	swept time.Time
+	cfg CollectorConfig
 	// cleared has the purged blocks whose files were removed since their uses last changed.
 	cleared map[store.BlockID]bool
 }
@@ -64,13 +60,13 @@ func NewCollector(cfg CollectorConfig) *Collector {
 	return &Collector{cfg: cfg, cleared: map[store.BlockID]bool{}}
 }
 
-// Run works until ctx ends.
+// Run follows the uses of blocks until ctx ends.
 func (k *Collector) Run(ctx context.Context) {
 	logtail.New(logtail.Config{
 		Log: k.cfg.Log, Consumer: consumer, Name: "file cleanup", Logger: k.cfg.Logger,
 		Families: []store.Family{schema.FamilyBlockUse},
 		Chunk:    readChunk, Take: k.process,
-		Periodic: func(ctx context.Context) error { return errors.Join(k.removePurged(ctx), k.sweep(ctx)) },
+		Periodic: k.removePurged,
 	}).Run(ctx)
 }
 
@@ -139,33 +135,18 @@ func (k *Collector) removePurged(ctx context.Context) error {
 	return nil
 }
 
-// sweep removes expired files, at most once per sweepEvery.
-func (k *Collector) sweep(ctx context.Context) error {
-	now := k.cfg.Now()
-	if now.Sub(k.swept) < sweepEvery {
-		return nil
+// Task returns the task that removes files which nothing refers to.
+func (k *Collector) Task() tasks.Task {
+	isOld := func(e store.Entry) bool {
+		return k.cfg.Now().Sub(social.TimeOf(e.Key.Sort)) > UnreferencedTTL+unreferencedGrace
 	}
-	k.swept = now
-	for after := ""; ; {
-		entries, err := k.cfg.Held(store.IndexRange{Family: schema.FamilyUnreferencedFile, After: after, Limit: sweepRows})
-		if err != nil {
-			return fmt.Errorf("new files: %w", err)
-		}
-		for _, e := range entries {
-			after = e.Key.Sort
-			if now.Sub(social.TimeOf(after)) <= UnreferencedTTL+unreferencedGrace {
-				return nil // ids are ordered by time
-			}
-			if !k.cfg.Leads(e.Key.Slot) {
-				continue
-			}
-			if err := k.collect(ctx, after); err != nil && ctx.Err() == nil {
-				k.cfg.Logger.Debug("could not remove an unreferenced file; will retry", "file", after, "error", err)
-			}
-		}
-		if len(entries) < sweepRows || ctx.Err() != nil {
-			return ctx.Err()
-		}
+	run := func(ctx context.Context, pass *tasks.Pass) error {
+		return pass.EachDue(ctx, schema.FamilyUnreferencedFile, isOld, func(e store.Entry) error {
+			return k.collect(ctx, e.Key.Sort)
+		})
+	}
+	return tasks.Task{
+		Name: "remove_unused_files", Scope: tasks.Partition, Period: sweepEvery, Delay: time.Minute, Destroys: true, Run: run,
 	}
 }
 

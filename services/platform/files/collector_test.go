@@ -32,7 +32,6 @@ func inBubble(t *testing.T, test func(*collectorFixture)) {
 		k.Service = files.New(files.Config{Rows: rows, Blocks: kb})
 		collector := files.NewCollector(files.CollectorConfig{
 			Log: rows, Rows: rows, Owners: func(store.Slot) int { return 3 },
-			Leads:  func(store.Slot) bool { return true },
 			Purged: func() map[store.BlockID]bool { return nil },
 			Held: func(r store.IndexRange) ([]store.Entry, error) {
 				entries, _, err := rows.ScanIndex(t.Context(), r)
@@ -45,6 +44,7 @@ func inBubble(t *testing.T, test func(*collectorFixture)) {
 				return nil
 			},
 		})
+		servicetest.Host{Store: rows}.Run(t, collector.Task())
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		running.Go(func() { collector.Run(ctx) })

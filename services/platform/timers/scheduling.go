@@ -2,6 +2,7 @@ package timers
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -38,19 +39,32 @@ func (b backlog) from(kind schema.TimerKind, first store.Slot) []stored {
 type activity struct {
 	mu     sync.Mutex
 	began  map[store.Key]schema.TimerKind
-	failed map[store.Key]time.Time
+	failed map[store.Key]failure
 }
 
-func (a *activity) has(timer store.Key) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.began[timer] != "" || !a.failed[timer].IsZero()
+type failure struct {
+	at  time.Time
+	err error
 }
 
-func (a *activity) allowRetries() {
+func (a *activity) mayStart(timer store.Key) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	maps.DeleteFunc(a.failed, func(_ store.Key, at time.Time) bool { return time.Since(at) > retryAfter })
+	last, hasFailed := a.failed[timer]
+	return a.began[timer] == "" && (!hasFailed || time.Since(last.at) > retryAfter)
+}
+
+func (a *activity) lastError(timer store.Key) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.failed[timer].err
+}
+
+// keepFailures forgets the other failures that are old enough to retry: their timers are gone, or another node leads them.
+func (a *activity) keepFailures(of map[store.Key]bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	maps.DeleteFunc(a.failed, func(timer store.Key, f failure) bool { return !of[timer] && time.Since(f.at) > retryAfter })
 }
 
 // begin adds a timer, unless so many of its kind are running.
@@ -68,10 +82,12 @@ func (a *activity) begin(t stored, most int) bool {
 	return most > 0
 }
 
-func (a *activity) end(timer store.Key, err error) {
+func (a *activity) end(t stored, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if delete(a.began, timer); err != nil {
-		a.failed[timer] = time.Now()
+	delete(a.began, t.row.Key)
+	delete(a.failed, t.row.Key)
+	if err != nil {
+		a.failed[t.row.Key] = failure{time.Now(), fmt.Errorf("timer %q: %w", t.Kind, err)}
 	}
 }

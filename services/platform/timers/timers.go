@@ -7,19 +7,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
-	"log/slog"
-	"sync"
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
 const (
 	tick       = time.Second
-	pageRows   = 100
 	timeout    = 30 * time.Second
 	retryAfter = 15 * time.Second
 )
@@ -27,16 +24,12 @@ const (
 // Handler does the work of a timer. After an error it is called again, unless that is NotFound: then the subject is gone.
 type Handler func(context.Context, schema.Timer) error
 
-// Runner runs the timers of the partitions that a node leads. All fields but Slow are required.
-type Runner struct {
-	Rows store.Rows
-	// Held reads this node's rows of an indexed family.
-	Held     func(store.IndexRange) ([]store.Entry, error)
-	Leads    func(store.Slot) bool
+// Timers is what the timers of all services need. All fields but Slow are required.
+type Timers struct {
+	Rows     store.Rows
 	Now      func() time.Time
 	Handlers map[schema.TimerKind]Handler
 	Slow     map[schema.TimerKind]Slow
-	Log      *slog.Logger
 }
 
 // Slow says that the handler of a kind runs beside the others, so that they need not wait for it. Its timers start round-robin by slot,
@@ -46,68 +39,51 @@ type Slow struct {
 	AtOnce  int
 }
 
-// Run works until ctx ends.
-func (r Runner) Run(ctx context.Context) {
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
-	var slow sync.WaitGroup
-	defer slow.Wait()
-	running := activity{began: map[store.Key]schema.TimerKind{}, failed: map[store.Key]time.Time{}}
-	run := func(t stored) {
-		err := r.fire(ctx, t)
-		if running.end(t.row.Key, err); err != nil {
-			r.Log.Debug("a timer failed; will retry", "timer", t.row.Key.Sort, "error", err)
-		}
-	}
-	for turns := map[schema.TimerKind]store.Slot{}; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-		running.allowRetries()
-		waiting := backlog{}
-		for e := range r.due(ctx, r.Now()) {
-			if !r.Leads(e.Key.Slot) || running.has(e.Key) {
-				continue
+// Task returns the task that fires the timers that are due. It fails as long as one of them does.
+func (r Timers) Task() tasks.Task {
+	running := activity{began: map[store.Key]schema.TimerKind{}, failed: map[store.Key]failure{}}
+	turns := map[schema.TimerKind]store.Slot{}
+	run := func(ctx context.Context, pass *tasks.Pass) error {
+		fire := func(t stored) { running.end(t, r.fire(ctx, t)) }
+		now, waiting := r.Now(), backlog{}
+		isDue := func(e store.Entry) bool { return !social.TimeOf(e.Key.Sort).After(now) }
+		stillFailing := map[store.Key]bool{}
+		err := pass.EachDue(ctx, schema.FamilyTimer, isDue, func(e store.Entry) error {
+			if running.mayStart(e.Key) {
+				t, _ := schema.DecodeDocument[schema.Timer](e.Row) // a malformed one has no handler
+				if _, isSlow := r.Slow[t.Kind]; isSlow {
+					waiting.add(stored{t, e})
+				} else {
+					fire(stored{t, e})
+				}
 			}
-			t, _ := schema.DecodeDocument[schema.Timer](e.Row) // a malformed one has no handler
-			if _, isSlow := r.Slow[t.Kind]; isSlow {
-				waiting.add(stored{t, e})
-			} else {
-				run(stored{t, e})
+			err := running.lastError(e.Key)
+			if err != nil {
+				stillFailing[e.Key] = true
 			}
-		}
+			if errors.Is(err, errRestoring) {
+				return nil
+			}
+			return err
+		})
+		running.keepFailures(stillFailing)
 		for kind, limits := range r.Slow {
 			for _, t := range waiting.from(kind, turns[kind]) {
 				if !running.begin(t, limits.AtOnce) {
 					break
 				}
 				turns[kind] = t.row.Key.Slot + 1
-				slow.Go(func() { run(t) })
+				pass.Go(func() { fire(t) })
 			}
 		}
+		return err
 	}
+	return tasks.Task{Name: "fire_timers", Scope: tasks.Partition, Period: tick, Retry: tick, Destroys: true, Run: run}
 }
 
-// due yields this node's timers up to a time. Usually that takes one row to find out.
-func (r Runner) due(ctx context.Context, now time.Time) iter.Seq[store.Entry] {
-	return func(yield func(store.Entry) bool) {
-		for next := (store.IndexRange{Family: schema.FamilyTimer, Limit: 1}); ; next.Limit = pageRows {
-			page, _ := r.Held(next) // the next tick tries again
-			for _, e := range page {
-				if next.After = e.Key.Sort; ctx.Err() != nil || social.TimeOf(e.Key.Sort).After(now) || !yield(e) {
-					return
-				}
-			}
-			if len(page) < next.Limit {
-				return
-			}
-		}
-	}
-}
+var errRestoring = errors.New("its subject may still be in the backup")
 
-func (r Runner) fire(ctx context.Context, t stored) error {
+func (r Timers) fire(ctx context.Context, t stored) error {
 	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{}), cmp.Or(r.Slow[t.Kind].Timeout, timeout))
 	defer cancel()
 	handle := r.Handlers[t.Kind]
@@ -115,7 +91,7 @@ func (r Runner) fire(ctx context.Context, t stored) error {
 		return fmt.Errorf("unknown kind %q", t.Kind)
 	}
 	if restoring, err := r.isRestoring(ctx, t.row); err != nil || restoring {
-		return cmp.Or(err, errors.New("its subject may still be in the backup"))
+		return cmp.Or(err, errRestoring)
 	}
 	if err := handle(ctx, t.Timer); err != nil && social.KindOf(err) != social.NotFound {
 		return err
@@ -127,7 +103,7 @@ func (r Runner) fire(ctx context.Context, t stored) error {
 // restoreTime is how long a restored timer waits for the other rows of its backup.
 const restoreTime = time.Hour
 
-func (r Runner) isRestoring(ctx context.Context, e store.Entry) (bool, error) {
+func (r Timers) isRestoring(ctx context.Context, e store.Entry) (bool, error) {
 	marks, err := r.Rows.GetMany(ctx, []store.Key{schema.Restored(e.Key.Slot)})
 	return err == nil && e.Row.Time() < marks[0].Time() && r.Now().Sub(marks[0].Time().Time()) < restoreTime, err
 }

@@ -2,7 +2,6 @@ package timers_test
 
 import (
 	"context"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -37,15 +36,11 @@ func TestOneAccountsBacklogOfSlowWorkDelaysOthersByOneTurn(t *testing.T) {
 			time.Sleep(turn - time.Millisecond)
 			return finish(ctx, timer)
 		}
-		go timers.Runner{
-			Rows: rows, Leads: func(store.Slot) bool { return true }, Now: time.Now, Log: slog.New(slog.DiscardHandler),
-			Held: func(r store.IndexRange) ([]store.Entry, error) {
-				page, _, err := rows.ScanIndex(t.Context(), r)
-				return page, err
-			},
+		servicetest.Host{Store: rows}.Run(t, timers.Timers{
+			Rows: rows, Now: time.Now,
 			Handlers: map[schema.TimerKind]timers.Handler{schema.VideoUploaded: convert, schema.ActionEnds: finish},
 			Slow:     map[schema.TimerKind]timers.Slow{schema.VideoUploaded: {Timeout: turn, AtOnce: 1}},
-		}.Run(t.Context())
+		}.Task())
 
 		set := func(kind schema.TimerKind, slot uint16) string {
 			timer := schema.Timer{At: time.Now(), Kind: kind, Subject: social.NewID(slot, time.Now())}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -45,42 +46,23 @@ type Service struct {
 	Jobs interface {
 		EndHold(ctx context.Context, job store.Key, due time.Time, drop bool) (bool, error)
 	}
-	// Leads reports whether this node is the leader for a slot.
-	Leads func(store.Slot) bool
-	Now   func() time.Time
-	Log   *slog.Logger
+	Now func() time.Time
+	Log *slog.Logger
 }
 
-// sweepEvery is the time between two looks for expired schema.Ties.
-const sweepEvery = 6 * time.Hour
-
-// Run removes the expired schema.Ties and schema.LastState of deleted accounts until ctx ends.
-func (s *Service) Run(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(sweepEvery):
-		}
-		if err := s.Sweep(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Debug("could not remove the expired records of deleted accounts; will retry", "error", err)
-		}
-	}
-}
-
-// Sweep does once what Run does.
-func (s *Service) Sweep(ctx context.Context) error {
-	const chunk = 100
-	for after := ""; ; {
-		entries, err := s.Store.ScanIndexHeld(store.IndexRange{Family: schema.FamilyTies, After: after, Limit: chunk})
-		for _, e := range entries {
-			if after = e.Key.Sort; err == nil && s.Now().Sub(e.Row.Time().Time()) > schema.TiesRetention && s.Leads(e.Key.Slot) {
-				err = s.write(ctx, schema.RemoveAsRead(e.Key, e.Row))
+// ExpireTies returns the task that removes the expired schema.Ties and schema.LastState of deleted accounts.
+func (s *Service) ExpireTies() tasks.Task {
+	run := func(ctx context.Context, pass *tasks.Pass) error {
+		return pass.Each(ctx, schema.FamilyTies, func(e store.Entry) error {
+			if s.Now().Sub(e.Row.Time().Time()) <= schema.TiesRetention {
+				return nil
 			}
-		}
-		if err != nil || len(entries) < chunk {
-			return err
-		}
+			return s.write(ctx, schema.RemoveAsRead(e.Key, e.Row))
+		})
+	}
+	return tasks.Task{
+		Name: "expire_deleted_accounts", Scope: tasks.Partition, Period: 6 * time.Hour, Delay: time.Minute, Destroys: true,
+		Run: run,
 	}
 }
 

@@ -33,8 +33,8 @@ func TestTheTiesOfADeletedAccountAreKeptFor30Days(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		rows := oneNode{servicetest.New(nil)}
-		s := &restore.Service{Store: rows, Leads: func(store.Slot) bool { return true }, Now: time.Now, Log: slog.New(slog.DiscardHandler)}
-		go s.Run(t.Context())
+		s := &restore.Service{Store: rows, Now: time.Now, Log: slog.New(slog.DiscardHandler)}
+		servicetest.Host{Store: rows.Store}.Run(t, s.ExpireTies())
 		rows.Concurrently(schema.TiesOf(social.NewID(7, time.Now())), schema.EncodeTies(schema.Ties{}))
 		for _, step := range []struct{ days, want int }{{29, 1}, {2, 0}} {
 			time.Sleep(time.Duration(step.days) * 24 * time.Hour)
