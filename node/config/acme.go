@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"net"
 	"net/mail"
 	"net/netip"
@@ -48,18 +49,31 @@ func (v *verifier) acme() {
 		return
 	}
 	v.wrong(c.TLSCert != "" || c.TLSKey != "", "acme", "cannot be combined with --tls-cert and --tls-key: remove those to get a certificate automatically, or remove --acme")
-	directory, err := url.Parse(c.ACMEDirectory)
-	valid := err == nil && directory.Scheme == "https" && isWebAddress(c.ACMEDirectory)
-	v.wrong(!valid, "acme-directory", "%q must be an https URL without a user, such as %s", masked(c.ACMEDirectory), letsEncrypt)
+	unusable := verifyACMEDirectory(c.ACMEDirectory)
+	v.check("acme-directory", unusable)
 	if c.ACMEEmail != "" {
-		parsed, err := mail.ParseAddress(c.ACMEEmail)
-		v.wrong(err != nil || parsed.Address != c.ACMEEmail, "acme-email", "%q must be a plain address such as admin@example.org", c.ACMEEmail)
+		v.check("acme-email", verifyACMEEmail(c.ACMEEmail))
 	}
 	v.check("public-http", checkAddr(c.PublicHTTP, true))
 	if c.PublicHTTPS != "" {
 		v.check("public-https", checkAddr(c.PublicHTTPS, true))
 	}
-	v.acmeHost(valid && strings.HasSuffix(directory.Hostname(), ".letsencrypt.org"))
+	directory, _ := url.Parse(c.ACMEDirectory)
+	v.acmeHost(unusable == nil && strings.HasSuffix(directory.Hostname(), ".letsencrypt.org"))
+}
+
+func verifyACMEDirectory(address string) error {
+	if u, err := url.Parse(address); err != nil || u.Scheme != "https" || !isWebAddress(address) {
+		return fmt.Errorf("%q must be an https URL without a user, such as %s", masked(address), letsEncrypt)
+	}
+	return nil
+}
+
+func verifyACMEEmail(address string) error {
+	if parsed, err := mail.ParseAddress(address); err != nil || parsed.Address != address {
+		return fmt.Errorf("%q must be a plain address such as admin@example.org", address)
+	}
+	return nil
 }
 
 // acmeHost checks that a certificate can be had for the public URL. A private authority may issue

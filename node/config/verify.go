@@ -126,8 +126,7 @@ func (v *verifier) service() {
 		v.check("dns", checkAddr(c.DNS, true))
 		v.check("dns-name", verifyDomain(c.DNSName))
 	}
-	v.wrong(!isWebAddress(c.PublicURL), "public-url",
-		"%q must be a URL such as https://social.example.org", masked(c.PublicURL))
+	v.check("public-url", verifyPublicURL(c.PublicURL))
 	v.wrong(!isWebAddress(c.OTLPEndpoint), "otlp-endpoint", "%q must be a URL such as http://127.0.0.1:4318, without a user", masked(c.OTLPEndpoint))
 	_, known := levels[c.LogLevel]
 	v.wrong(!known, "log-level", "%q must be debug, info, warn or error", c.LogLevel)
@@ -167,6 +166,13 @@ func (v *verifier) backups() {
 	v.check("backup-recipients", err)
 	v.wrong(c.BackupEvery < time.Second, "backup-every", "%v must be at least one second; 24h is typical", c.BackupEvery)
 	v.wrong(c.BackupKeep < 0 || c.BackupKeep > maxBackups, "backup-keep", "%d must be 0 to %d; 0 keeps all", c.BackupKeep, maxBackups)
+}
+
+func verifyPublicURL(address string) error {
+	if !isWebAddress(address) {
+		return fmt.Errorf("%q must be a URL such as https://social.example.org", masked(address))
+	}
+	return nil
 }
 
 // isWebAddress checks the URL of a collector; "" means none. It must not have a password,

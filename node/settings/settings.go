@@ -257,6 +257,9 @@ func (s *Store) change(values map[string]string) error {
 		case len(value) > maxValue:
 			return social.InvalidField("values."+name, "must have at most %d bytes", maxValue)
 		}
+		if err := config.VerifyNewValue(name, value); err != nil {
+			return social.InvalidField("values."+name, "%v", err)
+		}
 		set(name, value)
 	}
 	for name, server := range credentials {
