@@ -14,7 +14,7 @@ import (
 	"grapevine/testnet/testenv"
 )
 
-// followedElsewhere has the problems that a simulated site cannot have, and the tests that create and solve them.
+// followedElsewhere has the problems that are not in allProblems, and the tests that create and solve them.
 var followedElsewhere = map[string]string{
 	"came due before a restore":   "TestTheAdviceForOverdueWorkLeadsToDroppingIt",
 	"there is no certificate":     "TestDoctorSaysWhyThereIsNoCertificate",
@@ -26,22 +26,19 @@ var followedElsewhere = map[string]string{
 	"too old for this version":    "TestAnUpgradedClusterRefusesAnOldNodeUntilItIsUpgraded",
 	"met another cluster":         "TestANodeWithAccountsInAClusterOfItsOwnJoinsAsAdvised",
 	"another secret keep calling": "TestAFirstNodeOnAnEmptyDirectoryStopsServingWhenItsPeersCall",
-}
 
-// notFollowed has the problems whose advice no test follows, and why.
-var notFollowed = map[string]string{
-	"slow disk syncs":           "it takes other hardware",
-	"run different builds":      "it takes a second build; testnet upgrade performs these steps",
-	"log entries for %s, which": "it takes a million writes; backlogs take a similar load",
-	"refuse signatures with a":  "it takes other servers with other clocks",
-	"a loopback address":        "such a node is reported as cut off instead",
-	"for %s, down":              "such a node is reported as down instead",
-	"split into groups":         "the other side is reported as cut off instead",
-	"is alive, but":             "it lasts only until the failure detector notices",
-	"nodes disagree":            "it lasts only until the next exchange of views",
-	"reports that it is":        "no current build is unhealthy without naming a problem",
-	" of another cluster":       "nodes of two clusters do not list each other",
-	"not in the cluster of its": "nodes of two clusters do not list each other",
+	"slow disk syncs":           "TestSlowSyncsEndOnceNothingElseUsesTheDisk",
+	"run different builds":      "TestDifferentBuildsEndWithTheLastRestartOfAnUpgrade",
+	"log entries for %s, which": "TestALongLogForALivingNodeEndsOnceItsLinksWork",
+	"refuse signatures with a":  "TestAClockThatOtherServersRefuseEndsOnceItIsSet",
+	"a loopback address":        "TestALoopbackAddressEndsWithAnotherOneInAdvertise",
+	"for %s, down":              "TestALogForANodeThatIsDownEndsOnceItIsForgottenEverywhere",
+	"split into groups":         "TestASplitEndsOnceGossipPassesBothWays",
+	"is alive, but":             "TestANodeThatOnlyGossipsAnswersOnceDataPassesToo",
+	"nodes disagree":            "TestNodesAgreeOnTheRingOnceItsViewsPass",
+	"reports that it is":        "TestANodeThatNamesNoProblemIsReportedUntilItIsWell",
+	" of another cluster":       "TestANodeOfAnotherClusterJoinsWithAnEmptyDisk",
+	"not in the cluster of its": "TestAQueriedNodeInItsOwnClusterJoinsItsPeersWithAnEmptyDisk",
 }
 
 // reportedTexts returns the literal texts that a package's source gives to a field named What.
@@ -73,7 +70,7 @@ func reportedTexts(dir string) (texts []string) {
 
 func TestEveryProblemHasATestOfItsAdviceOrAReason(t *testing.T) {
 	t.Parallel()
-	known := slices.Concat(slices.Collect(maps.Keys(followedElsewhere)), slices.Collect(maps.Keys(notFollowed)))
+	known := slices.Collect(maps.Keys(followedElsewhere))
 	for _, p := range allProblems() {
 		known = append(known, p.says)
 	}
