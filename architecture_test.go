@@ -17,8 +17,18 @@ import (
 var layers = [][]string{
 	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "store/fault", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/content/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest", "testnet/pgtest"},
 	1: {"testnet/signintest", "store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/content/media/pictures", "services/content/media/recordings", "services/content/media/rendition", "node/transfer/tables", "node/locales", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
-	2: {"store/badgerdb", "store/memdb", "store/ring", "store/index", "store/rowcache", "store/watermark", "store/memo", "store/transact", "store/storetest", "store/archive", "store/replica/internal/wire", "node/apitypes", "services/platform/consistency", "services/platform/tasks"},
-	3: {"store/replica", "store/replica/internal/stream", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/txn", "services/platform/paging", "services/platform/lookup", "services/platform/scatter", "services/platform/logtail", "services/transfer/restore/plan"},
+	2: {
+		"store/badgerdb", "store/memdb", "store/ring", "store/index", "store/rowcache", "store/watermark",
+		"store/memo", "store/transact", "store/storetest", "store/archive", "store/replica/internal/wire",
+		"node/apitypes", "services/platform/consistency", "services/platform/tasks",
+	},
+	3: {
+		"store/replica", "store/replica/internal/stream", "store/replica/internal/membership",
+		"store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks",
+		"services/platform/schema", "services/platform/txn", "services/platform/paging", "services/platform/lookup",
+		"services/platform/scatter", "services/platform/logtail", "services/transfer/restore/plan",
+		"node/ops/finding",
+	},
 	4: {"node/client", "services/platform/timers", "services/fanout/rules", "node/ops/trace", "services/accounts/access", "services/accounts/users", "services/moderation/policy", "services/transfer/takeover/oldids", "services/content/emoji", "services/accounts/graph", "services/content/posts", "services/feeds/timeline", "services/feeds/lists", "services/transfer/accountarchive", "services/discovery/trends", "services/feeds/notify", "services/feeds/conversations", "services/feeds/filters", "services/content/announcements", "services/platform/files", "services/platform/delivery", "services/discovery/search/text", "services/platform/servicetest"},
 	5: {
 		"services/fanout", "services/transfer/restore/refill", "services/federation", "services/accounts/sso",

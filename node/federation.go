@@ -2,11 +2,9 @@ package node
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/apitypes"
 	"grapevine/node/outbound"
 	"grapevine/p2p"
 	"grapevine/services/accounts/graph"
@@ -64,19 +62,4 @@ func (n *Node) attemptAtLeader(ctx context.Context, slot store.Slot, job []byte)
 	}
 	_, err := n.deps.Transport.Call(ctx, owners[0], protoActivity, job)
 	return err
-}
-
-// withWrongDomain adds a problem to those that others reports, if this node's public URL is not the one
-// by which other servers know the community.
-func (n *Node) withWrongDomain(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {
-	return func() []apitypes.HealthProblem {
-		f := n.policy.KnownFederation()
-		if !f.Mode.On() || f.Domain == n.policy.OwnDomain() {
-			return others()
-		}
-		return append(others(), apitypes.HealthProblem{
-			What: fmt.Sprintf("other servers know this community as %s, but this node's --public-url is %q", f.Domain, n.cfg.PublicURL),
-			Do:   "restart the node with --public-url https://" + f.Domain, Severity: apitypes.HealthDegraded,
-		})
-	}
 }

@@ -2,14 +2,12 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/node/apitypes"
-	"grapevine/node/ops/health"
 	"grapevine/p2p"
 	"grapevine/services/integrations/objects"
 	"grapevine/services/platform/files"
@@ -58,20 +56,6 @@ func (n *Node) startFiles() *files.Service {
 		Purged:      func(ctx context.Context) func(...string) bool { return n.media.Purged(ctx) },
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
 	})
-}
-
-// fileProblems reports the blocks that this node lacks. It does not name their files, because health problems are public.
-func (n *Node) fileProblems() []apitypes.HealthProblem {
-	switch missing := n.blocks.Missing(); {
-	case len(n.blocks.Lost()) > 0:
-		return []apitypes.HealthProblem{{What: "file blocks are missing on all nodes, so their files cannot be read", Do: health.LostFilesAdvice, Severity: apitypes.HealthDegraded}}
-	case missing > 0:
-		return []apitypes.HealthProblem{{
-			What: fmt.Sprintf("%d file blocks are missing on this node and could not be copied from other nodes yet", missing),
-			Do:   "start the nodes that are down. If its disk is low, " + health.DiskAdvice, Severity: apitypes.HealthDegraded,
-		}}
-	}
-	return nil
 }
 
 // maxLostUses keeps the list of lost files within one message.

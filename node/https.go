@@ -17,6 +17,7 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/certs"
 	"grapevine/node/config"
+	"grapevine/node/ops/finding"
 	"grapevine/services/platform/secrets"
 )
 
@@ -55,11 +56,7 @@ func (m *Machine) listenPublic(cfg config.Config) (problems []apitypes.HealthPro
 			return l, err
 		}
 		m.log.Error("starting without a listener that the cluster's settings ask for", "error", err)
-		problems = append(problems, apitypes.HealthProblem{
-			What: "it could not listen at " + flag + ", which acme needs", Severity: apitypes.HealthDegraded,
-			Do: "read why in the node's log; free the port or permit its use, or change acme or public-url in " +
-				"`grapevine config list --secret-file FILE`; then restart the node",
-		})
+		problems = append(problems, finding.ListenerMissing.Found("it could not listen at %s, which acme needs", flag).OfNode())
 		return l, nil
 	}
 	isStored, hasStoredPort := cfg.IsInherited("acme"), cfg.PublicHTTPS == "" && cfg.IsInherited("public-url")

@@ -24,6 +24,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/node/front/dns"
 	"grapevine/node/join"
+	"grapevine/node/ops/finding"
 	"grapevine/node/rotation"
 	"grapevine/p2p"
 	"grapevine/p2p/libp2pnet"
@@ -111,6 +112,8 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 		return err
 	}
 	if cfg = given.Usable(); cfg.S3 != given.S3 {
+		deps.StartProblems = append(deps.StartProblems,
+			finding.ListenerMissing.Found("it does not serve S3, because acme is not usable").OfNode())
 		log.Error("starting without --s3, because acme is not usable, and so it would not be encrypted")
 	}
 	_, err = cfg.FindSecret()
@@ -182,9 +185,11 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	if err := m.openNetwork(ctx, cfg, deps.Keeper, log, metrics); err != nil {
 		return err
 	}
-	if deps.StartProblems, err = m.listenPublic(cfg); err != nil {
+	unbound, err := m.listenPublic(cfg)
+	if err != nil {
 		return err
 	}
+	deps.StartProblems = append(deps.StartProblems, unbound...)
 	// Not before the node has met its cluster: if that is too old, the directory must still be able to run in it.
 	if deps.Version, err = startingVersion(cfg.Data, format); err != nil {
 		return err
@@ -208,6 +213,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 		return err
 	}
 	m.parts.add("the node", m.Node.Close)
+	m.Metrics = append(m.Metrics, m.summaries)
 	m.swim.HandleGuests(join.Greeting, m.joinTokens.Serve)
 	m.watchFounding()
 	m.tasks.Start(m.operator.EstimateLoad(badgerdb.DefaultMinFreeBytes))

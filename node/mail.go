@@ -3,10 +3,13 @@ package node
 import (
 	"context"
 	"fmt"
+	"sync"
+	"time"
 
 	"grapevine/node/config"
 	"grapevine/node/outbound/mail"
 	"grapevine/node/settings"
+	"grapevine/p2p"
 	"grapevine/services/social"
 )
 
@@ -26,6 +29,30 @@ func (n *Node) startMail(resets func(ctx context.Context, username, address stri
 	if err != nil {
 		return fmt.Errorf("mail: %w", err)
 	}
+	n.deps.Transport.Handle(protoMailWorks, func(context.Context, p2p.NodeID, []byte) ([]byte, error) {
+		n.mail.Works()
+		return nil, nil
+	})
 	n.parts.add("mail", until(n.mail.Run))
+	return nil
+}
+
+// protoMailWorks tells a node that a test email was accepted. The request and the reply are empty.
+const protoMailWorks = "node/mail/works"
+
+// sendTestEmail also ends the findings about mail on the other nodes, which may send nothing more for hours.
+func (n *Node) sendTestEmail(ctx context.Context, to string) error {
+	if err := n.mail.SendTest(ctx, to); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	var calls sync.WaitGroup
+	for _, m := range n.deps.Members.Members() {
+		if m.Alive && m.ID != n.ID() { // one that misses it keeps its finding until its own next email
+			calls.Go(func() { _, _ = n.deps.Transport.Call(ctx, m.ID, protoMailWorks, nil) })
+		}
+	}
+	calls.Wait()
 	return nil
 }

@@ -36,6 +36,7 @@ func (n *Node) startMedia(
 	n.media = service
 	n.deps.Transport.Handle(protoMedia, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) { return service.Answer(request) })
 	n.periodic = append(n.periodic, service.ListSums(), service.ApplyPurges(n.blocks.Purge))
+	n.periodic = append(n.periodic, service.WatchConverters()...)
 	n.parts.add("downloads of remote media", service.Close)
 	promauto.With(metrics).NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "grapevine_federation_media_cache_bytes", Help: "Size of this node's copies of other servers' media.",

@@ -121,6 +121,7 @@ type Node struct {
 	handler    http.Handler
 	started    time.Time
 	parts      closers
+	summaries  *prometheus.Registry // metrics that are too dear to read for each estimate of the load
 	tasks      *tasks.Runner
 	periodic   []tasks.Task // to start once all parts are made
 
@@ -149,7 +150,7 @@ func assemble(cfg config.Config, deps Deps, log *slog.Logger, metrics *prometheu
 	if deps.Now == nil {
 		deps.Now = time.Now
 	}
-	n := &Node{cfg: cfg.Usable(), deps: deps, log: log, heat: operator.NewHeat()}
+	n := &Node{cfg: cfg.Usable(), deps: deps, log: log, heat: operator.NewHeat(), summaries: prometheus.NewRegistry()}
 	n.setClock(metrics)
 	n.confineNetwork()
 	if deps.Reachable == nil {
@@ -287,6 +288,7 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 	insightService, census := n.startInsights()
 	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Secrets: n.secrets, Now: n.deps.Now})
 	signOn := n.makeSignOn(moderators)
+	n.periodic = append(n.periodic, signOn.Task(), pushes.Task(), n.mail.Task())
 	imports, takeovers := n.makeImports(accounts, postService, grants, signOn, pushes, moderators)
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Previews: previewService,
@@ -314,12 +316,12 @@ func (n *Node) build(given config.Config, metrics *prometheus.Registry) error {
 		Insights:      insightService,
 		Bulk:          imports, Takeover: takeovers, Foreign: n.foreign,
 		Cluster: n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper, Upgrade: n.upgrade,
-		SendTestEmail:   n.mail.SendTest,
+		SendTestEmail:   n.sendTestEmail,
 		ClusterSettings: n.settings, JoinTokens: n.joinTokens, BackupList: n.scheduled, LostFiles: n.operator,
 		AdminOverview: n.adminOverview(moderators, census), SendsEmail: func() bool { return n.settings.Current().SMTP != "" },
 		Applications: &changes.Applications{Secrets: n.secrets, Rows: n.store, Now: n.deps.Now},
 		Secrets:      n.secrets,
-		Log:          n.log, Metrics: metrics, Process: n.deps.Process,
+		Log:          n.log, Metrics: metrics, Process: append(prometheus.Gatherers{n.summaries}, n.deps.Process...),
 		Gateway: gw, Encoder: httpapi.NewPostEncoder(n.cache), Apps: grants, Signer: signer,
 	}
 	if err := n.followLogIns(); err != nil {
@@ -429,13 +431,14 @@ func (n *Node) startOperator(
 		Settings: func() []string { return n.settings.Current().Common() }, LostFiles: n.lostFiles, LacksFFmpeg: n.cfg.FFmpeg == "", LastBackup: func() time.Time { return n.scheduled.Last() },
 		Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate, HasOverdue: n.restoring.HasOverdue,
-		Problems: n.withWrongDomain(n.withRefusedNodes(n.problems)),
-		Revoke:   n.keeper.Revoke, Roster: members, Revoked: n.isRevoked, Policy: n.policy,
+		Problems: n.problems, Tasks: n.tasks.Status,
+		Revoke: n.keeper.Revoke, Roster: members, Revoked: n.isRevoked, Policy: n.policy,
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
 		Founding:  n.deps.Founding, SystemClock: n.systemClock, ClockProblem: n.clock.Problem,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
 		Finalized: n.isFinalized, BlockBytes: n.blocks.Bytes, Rows: n.store, Secrets: encrypted, Hold: restore.Hold,
 	})
+	n.summaries.MustRegister(n.tasks, n.operator.Findings())
 	if after := n.cfg.ReplaceAfter; after > 0 {
 		n.periodic = append(n.periodic, n.operator.ReplaceDown(after))
 	}

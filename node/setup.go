@@ -3,10 +3,8 @@ package node
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
-	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/node/join"
 	"grapevine/node/settings"
@@ -47,16 +45,4 @@ func (n *Node) FirstAdminCode(ctx context.Context) string {
 func (n *Node) hasNoAccounts(ctx context.Context) bool {
 	users, coverage, err := n.store.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyUser, Limit: 1})
 	return (err == nil || errors.Is(err, store.ErrNotFound)) && len(users) == 0 && coverage.Answered == coverage.Asked
-}
-
-// problems returns the health problems of the node's services.
-func (n *Node) problems() []apitypes.HealthProblem {
-	all := slices.Concat(n.scheduled.Problems(), n.fileProblems(), n.keeper.Problems(), n.settings.Problems())
-	all = append(all, n.deps.StartProblems...)
-	if n.deps.AddressProblem != nil {
-		if what, do := n.deps.AddressProblem(); what != "" {
-			all = append(all, apitypes.HealthProblem{What: what, Do: do, Severity: apitypes.HealthDegraded})
-		}
-	}
-	return all
 }

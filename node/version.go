@@ -9,7 +9,6 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/upgrade"
-	"grapevine/p2p"
 	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
 	"grapevine/store/replica"
@@ -63,19 +62,3 @@ func (n *Node) allHaveIndexes() bool {
 }
 
 func (n *Node) isFinalized() bool { return n.version.Enables(schema.RingSteps) }
-
-// withRefusedNodes adds a problem for each running node that is too old to be a member.
-func (n *Node) withRefusedNodes(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {
-	return func() []apitypes.HealthProblem {
-		problems := others()
-		for _, m := range n.deps.Members.Members() {
-			if m.Refused {
-				problems = append(problems, apitypes.HealthProblem{
-					What: fmt.Sprintf("node %s at %s is too old for this version, and is refused", cmp.Or(m.Name, m.ID.Short()), m.Addrs.Gossip),
-					Do:   p2p.RefusedAdvice, Severity: apitypes.HealthDegraded,
-				})
-			}
-		}
-		return problems
-	}
-}

@@ -45,9 +45,18 @@ func writeBundle(c *console, path string, x examination, d diagnosis) (err error
 }
 
 func (b bundle) fill(c *console, x examination, d diagnosis) error {
+	// The errors of tasks may name members.
+	status := statusOf(x.overview)
+	status.Problems, d.Findings = slices.Clone(status.Problems), slices.Clone(d.Findings)
+	for i := range status.Problems {
+		status.Problems[i].Cause = ""
+	}
+	for i := range d.Findings {
+		d.Findings[i].Cause = ""
+	}
 	err := errors.Join(
 		b.json("findings.json", d),
-		b.json("status.json", statusOf(x.overview)),
+		b.json("status.json", status),
 		b.json("ring.json", x.overview.Ring),
 		b.json("command.json", map[string]any{"at": b.at.UTC(), "go": runtime.Version(), "os": runtime.GOOS + "/" + runtime.GOARCH, "environment": environment()}),
 	)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/node/ops/health"
 )
 
 func TestDoctorReportsCertificatesBeforeTheyExpire(t *testing.T) {
@@ -36,7 +37,7 @@ func TestDoctorReportsCertificatesBeforeTheyExpire(t *testing.T) {
 		x := examination{overview: client.Overview{At: now, Nodes: []client.NodeReport{
 			{Member: client.Member{ID: "a"}, Certificate: &c.certificate}, {Member: client.Member{ID: "b"}, Certificate: &c.certificate}, {},
 		}}}
-		found := x.certificates()
+		found := health.Review(x.overview)
 		if c.want == "" && len(found) == 0 {
 			continue
 		}

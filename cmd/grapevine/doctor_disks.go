@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"grapevine/node/apitypes"
-	"grapevine/node/client"
+	"grapevine/node/ops/finding"
 	"grapevine/node/ops/health"
 )
 
@@ -63,17 +63,18 @@ type diskForecast struct {
 	FreeBytes int64    `json:"free_bytes"`
 	DaysLeft  *float64 `json:"days_left,omitempty"` // nil unless it is filling
 	Text      string   `json:"text"`
+	isLow     bool
 }
 
 // forecasts returns one for each node, except those that have given up their data.
 func (x examination) forecasts() []diskForecast {
 	all := []diskForecast{}
 	for _, a := range x.loads {
-		if a.err != nil || a.member.Weight == 0 && !a.member.Edge {
+		if a.err != nil || !health.NeedsDisk(a.member) {
 			continue
 		}
 		disk, g := a.value.Disk, x.growth[a.member.ID]
-		f := diskForecast{Node: a.member.ID, FreeBytes: int64(min(disk.FreeBytes, 1<<62))}
+		f := diskForecast{Node: a.member.ID, FreeBytes: int64(min(disk.FreeBytes, 1<<62)), isLow: health.IsDiskLow(a.value)}
 		f.Text = fmt.Sprintf("node %s has %s of disk space left", short(f.Node), size(f.FreeBytes))
 		switch room := disk.FreeBytes - disk.ReserveBytes; {
 		case room <= 0:
@@ -112,11 +113,11 @@ func roughly(d time.Duration) string {
 	return fmt.Sprintf("%.0f seconds", d.Seconds())
 }
 
-func (x examination) fullDisks() (found []client.Finding) {
+func (x examination) fullDisks() (found []finding.Finding) {
 	for _, f := range x.forecasts() {
 		fillsSoon := f.DaysLeft != nil && *f.DaysLeft < warnDays && x.growth[f.Node].observed >= minObserved
-		if fillsSoon || f.FreeBytes > 0 && f.FreeBytes < health.LowDiskSpace {
-			found = append(found, client.Finding{What: f.Text, Do: health.DiskAdvice})
+		if fillsSoon || f.isLow {
+			found = append(found, finding.DiskLow.Found("%s", f.Text))
 		}
 	}
 	return found

@@ -6,14 +6,13 @@ import (
 	"crypto/rand"
 	"crypto/rsa"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/ops/finding"
 	"grapevine/services/federation"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/social"
@@ -22,6 +21,9 @@ import (
 
 // maxClockError is the error of a clock from which some servers refuse its signatures.
 const maxClockError = 2 * time.Minute
+
+// federationPaths are those that a proxy must pass on.
+const federationPaths = "/.well-known/ and /ap/"
 
 // selfCheck visits the community through its public URL, as another server would.
 type selfCheck struct {
@@ -32,7 +34,7 @@ type selfCheck struct {
 }
 
 // checkFederation returns what keeps other servers from talking to the community, if it federates.
-func checkFederation(c *console, timeout time.Duration) []client.Finding {
+func checkFederation(c *console, timeout time.Duration) []finding.Finding {
 	settings, err := c.client.Settings(c.ctx)
 	if err != nil || !settings.Federation.On() { // other checks report a cluster that cannot answer
 		return nil
@@ -67,33 +69,39 @@ func (s *selfCheck) send(method, url string, header map[string]string, body []by
 }
 
 // visit fetches WebFinger and the instance actor, and posts to the inbox. It stops at the first problem.
-func (s *selfCheck) visit() []client.Finding {
+func (s *selfCheck) visit() []finding.Finding {
 	base := "https://" + s.domain
-	passOn := "have the proxy or CDN in front of the nodes pass /.well-known/ and /ap/ on, without a log-in, a challenge or a redirect"
+	paths := federationPaths
 	fingerURL, actorURL := base+"/.well-known/webfinger?resource=acct:"+federation.InstanceName+"@"+s.domain, base+federation.InstancePath
 	status, body, err := s.send(http.MethodGet, fingerURL, nil, nil)
 	if err != nil {
-		return []client.Finding{{
-			What: fmt.Sprintf("%s cannot be reached from here, so other servers may fail too: %v", base, err),
-			Do:   "check its DNS record, the firewall and the certificate; for a private authority, add --ca FILE",
-		}}
+		return []finding.Finding{
+			finding.FederationUnreachable.Found("%s cannot be reached from here, so other servers may fail too: %v", base, err),
+		}
 	}
 	inboxURL := base + federation.InboxPath
 	if f, _ := activitypub.ParseFinger(body); f.Actor == base+oldids.InstancePath { // the community has taken over Mastodon
-		actorURL, inboxURL, passOn = f.Actor, base+oldids.InboxPath, strings.Replace(passOn, "/.well-known/ and /ap/", "all paths", 1)
+		actorURL, inboxURL, paths = f.Actor, base+oldids.InboxPath, "all paths"
 	} else if f.Actor != actorURL {
-		return []client.Finding{{What: fmt.Sprintf("other servers cannot find members: %s answers with status %d, and not with the community's WebFinger", fingerURL, status), Do: passOn}}
+		return blocked(paths, "other servers cannot find members: %s answers with status %d, "+
+			"and not with the community's WebFinger", fingerURL, status)
 	}
 	status, body, _ = s.send(http.MethodGet, actorURL, nil, nil)
 	if actor, _ := activitypub.Parse(body); actor.Ref() != actorURL || len(actor.Keys) == 0 {
-		return []client.Finding{{What: fmt.Sprintf("other servers cannot check signatures: %s answers with status %d, and not with the actor and its key", actorURL, status), Do: passOn}}
+		return blocked(paths, "other servers cannot check signatures: %s answers with status %d, "+
+			"and not with the actor and its key", actorURL, status)
 	}
-	return s.post(inboxURL, actorURL, passOn)
+	return s.post(inboxURL, actorURL, paths)
+}
+
+// blocked returns the finding that a proxy does not pass on some paths.
+func blocked(paths, format string, args ...any) []finding.Finding {
+	return []finding.Finding{finding.FederationBlocked.Found(format, args...).With(federationPaths, paths)}
 }
 
 // post sends a signed request without an activity. The inbox checks all of a signature but its key before it
 // finds that out.
-func (s *selfCheck) post(inbox, actor, passOn string) []client.Finding {
+func (s *selfCheck) post(inbox, actor, paths string) []finding.Finding {
 	body := []byte("{ }")
 	key, err := rsa.GenerateKey(rand.Reader, 1024) //nolint:gosec // nobody verifies it
 	var header map[string]string
@@ -110,23 +118,19 @@ func (s *selfCheck) post(inbox, actor, passOn string) []client.Finding {
 	case status == http.StatusBadRequest && strings.HasPrefix(reply.Error, "type "):
 		return nil
 	case strings.Contains(reply.Error, "is for the host"):
-		return []client.Finding{{
-			What: "a proxy rewrites the Host header, so every signature of another server is refused: " + reply.Error,
-			Do:   "have the proxy pass Host on; in nginx, add proxy_set_header Host $http_host",
-		}}
+		return []finding.Finding{finding.ProxyRewritesHost.Found(
+			"a proxy rewrites the Host header, so every signature of another server is refused: %s", reply.Error)}
 	case status == http.StatusUnauthorized && reply.Error != "":
-		return []client.Finding{{
-			What: "a proxy changes signed requests, so they are refused: " + reply.Error,
-			Do:   "have the proxy pass on the body and the headers Signature, Digest, Date and Content-Type unchanged",
-		}}
+		return []finding.Finding{finding.ProxyChangesRequests.Found(
+			"a proxy changes signed requests, so they are refused: %s", reply.Error)}
 	case err != nil:
-		return []client.Finding{{What: fmt.Sprintf("other servers cannot post to %s: %v", inbox, err), Do: passOn}}
+		return blocked(paths, "other servers cannot post to %s: %v", inbox, err)
 	}
-	return []client.Finding{{What: fmt.Sprintf("other servers cannot post to %s: it answers with status %d", inbox, status), Do: passOn}}
+	return blocked(paths, "other servers cannot post to %s: it answers with status %d", inbox, status)
 }
 
 // wrongClock compares the cluster's clock with those of other servers or, if too few are known, with this machine's.
-func wrongClock(aheadOfHere time.Duration, servers []social.Server) []client.Finding {
+func wrongClock(aheadOfHere time.Duration, servers []social.Server) []finding.Finding {
 	var behind []int
 	for _, s := range servers {
 		if s.ClockAhead != nil {
@@ -141,8 +145,7 @@ func wrongClock(aheadOfHere time.Duration, servers []social.Server) []client.Fin
 		return nil
 	}
 	direction := map[bool]string{true: "ahead of", false: "behind"}[ahead > 0]
-	return []client.Finding{{
-		What: fmt.Sprintf("the cluster's clock is %s %s %s; servers refuse signatures with a wrong date", ahead.Abs().Round(time.Second), direction, reference),
-		Do:   "synchronize the clocks of all nodes by NTP, for instance with timedatectl set-ntp true",
-	}}
+	return []finding.Finding{finding.ClusterClockWrong.Found(
+		"the cluster's clock is %s %s %s; servers refuse signatures with a wrong date",
+		ahead.Abs().Round(time.Second), direction, reference)}
 }

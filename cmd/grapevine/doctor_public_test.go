@@ -1,11 +1,15 @@
 package main
 
 import (
+	"encoding/json"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
 	"grapevine/node/client"
+	"grapevine/node/ops/finding"
+	"grapevine/testnet/simcluster"
 )
 
 // publicCluster returns three nodes with the given public URL and settings.
@@ -21,7 +25,7 @@ func publicCluster(url string, settings ...string) examination {
 // wantFindings checks that doctor finds one problem for each text, in this order, and nothing else.
 func wantFindings(t *testing.T, x examination, texts ...string) {
 	t.Helper()
-	found := x.diagnose().Findings
+	found := x.whole().diagnose().Findings
 	if !slices.EqualFunc(found, texts, func(f checkFinding, text string) bool { return strings.Contains(f.What+" → "+f.Do, text) }) {
 		t.Errorf("found %+v, want %q", found, texts)
 	}
@@ -56,4 +60,27 @@ func TestDoctorFindsNodesWithAnotherPublicURL(t *testing.T) {
 	x := publicCluster("https://social.example.org", "acme", "smtp", "backup-to", "backup-recipients", "signups-per-minute")
 	x.overview.Nodes[2].Settings.PublicURL = "https://example.org"
 	wantFindings(t, x, "https://example.org on node-c and https://social.example.org on node-a, node-b")
+}
+
+func TestWithoutAPublicURLWhatIsLackingIsAdviceOnWhichAdminsAndDoctorAgree(t *testing.T) {
+	t.Parallel()
+	onSite(t, simcluster.Layout{Nodes: 3}, func(s *simulatedSite) {
+		var d diagnosis
+		out, isWell := s.try("doctor -o json")
+		if err := json.Unmarshal([]byte(out), &d); err != nil || !isWell {
+			s.T.Fatalf("doctor says %s", out)
+		}
+		var lacks []string
+		for _, f := range d.Advice {
+			lacks = append(lacks, finding.Code(f.Code).Kind().Lack)
+		}
+		var admins client.AdminOverview
+		s.Expect(http.StatusOK, 0, simcluster.TheOperator(), "GET", "/v1/moderation/overview", nil, &admins)
+		if !slices.Contains(lacks, "backups") || !slices.Equal(lacks, admins.Lacks) || admins.Status != client.HealthOK {
+			s.T.Errorf("doctor advises on %q, and admins see %+v", lacks, admins)
+		}
+		s.says("doctor", "there are no scheduled backups")
+		s.says("status", "Healthy.")
+		s.says("status", "Advice: ")
+	})
 }

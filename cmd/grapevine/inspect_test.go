@@ -129,7 +129,7 @@ func cluster(n int) client.Overview {
 		}
 		o.Nodes = append(o.Nodes, r)
 	}
-	o.Verdict = health.Of(reportsOf(o))
+	o.Verdict = health.Of(health.ReportsOf(o))
 	return o
 }
 
@@ -197,12 +197,12 @@ func TestDoctorFindsDegradedConditions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			x := examination{overview: cluster(3), links: healthyLinks(), earlier: loadsAt(1), loads: loadsAt(3)}
-			if d := x.diagnose(); !d.Well || len(d.Checks) != 1+len(checks()) {
+			if d := x.whole().diagnose(); !d.Well || len(d.Checks) != len(checks()) {
 				t.Fatalf("a healthy cluster: %+v", d)
 			}
 			c.harm(&x)
-			x.overview.Verdict = health.Of(reportsOf(x.overview))
-			d := x.diagnose()
+			x.overview.Verdict = health.Of(health.ReportsOf(x.overview))
+			d := x.whole().diagnose()
 			if d.Well || len(d.Findings) != 1 || d.Findings[0].Check != c.check || !strings.Contains(d.Findings[0].What, c.want) || d.Findings[0].Do == "" {
 				t.Errorf("%+v", d.Findings)
 			}
@@ -249,8 +249,8 @@ func TestDoctorExplainsEverySharedSetting(t *testing.T) {
 		DrainSeconds: 1, OTLPEndpoint: "x", UnsafeFaults: true, BackupRecipients: []string{"x"},
 	}.Common()
 	var known []string
-	for _, u := range sharedSettings() {
-		known = append(known, u.setting)
+	for _, u := range health.SharedSettings() {
+		known = append(known, u.Setting)
 	}
 	slices.Sort(all)
 	slices.Sort(known)
@@ -282,4 +282,12 @@ func TestEveryVerbHasAnExample(t *testing.T) {
 			t.Errorf("%s: %d\n%s", verb, code, out.String())
 		}
 	}
+}
+
+// whole returns the examination with its links and loads in the overview, where they come from.
+func (x examination) whole() examination {
+	for i := range x.overview.Nodes {
+		x.overview.Nodes[i].Links, x.overview.Nodes[i].Load = &x.links[i].value, &x.loads[i].value
+	}
+	return x
 }

@@ -8,7 +8,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/client"
-	"grapevine/node/ops/health"
+	"grapevine/node/ops/finding"
 	"grapevine/store/archive"
 )
 
@@ -42,7 +42,7 @@ func describeLost(lost client.LostFiles) (lines []string) {
 
 // nameLostFiles completes the finding of lost blocks with what only the operator may see: the files, and a backup that has all blocks.
 func (c *console) nameLostFiles(f *client.Finding) {
-	if f.Do != health.LostFilesAdvice {
+	if f.Do != finding.BlocksLost.Kind().Advice { // the previous release sends no code
 		return
 	}
 	lost, err := c.client.LostFiles(c.ctx)

@@ -41,6 +41,7 @@ type grammar struct {
 	Status     statusVerb         `cmd:"" help:"Show whether the cluster is healthy and, if not, what to do."`
 	Top        topVerb            `cmd:"" help:"Show live throughput, latency, backlogs and hot keys."`
 	Doctor     doctorVerb         `cmd:"" help:"Check for problems, including early warning signs."`
+	Tasks      tasksVerb          `cmd:"" help:"List the periodic tasks, with their last success and error."`
 	Peers      peersVerb          `cmd:"" help:"List the nodes of the cluster."`
 	RTT        rttVerb            `cmd:"" name:"rtt" help:"Show the round-trip time between all nodes."`
 	Ring       ringVerbs          `cmd:"" help:"Show how the data is distributed, or plan a change."`

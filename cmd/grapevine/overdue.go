@@ -10,6 +10,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"grapevine/node/client"
+	"grapevine/node/ops/finding"
 	"grapevine/services/social"
 )
 
@@ -111,13 +112,11 @@ func (v *settleOverdueVerb) Run(c *console, called *kong.Context) error {
 	return c.say(map[string]int{past: n}, past+" "+count(n, "item"))
 }
 
-const overdueAdvice = "see it with `grapevine overdue --secret-file FILE`, then run `grapevine overdue release --secret-file FILE` or `grapevine overdue drop --secret-file FILE`"
-
 // mentionOverdue says, after a restore, what work waits for the operator.
 func (c *console) mentionOverdue(api *client.Client, as operator) {
 	all, err := api.Overdue(c.ctx)
 	if err != nil {
-		fmt.Fprintf(c.out, "Work that came due before the restore may be on hold.\nTo do: %s\n", c.adaptAdvice(overdueAdvice, as))
+		fmt.Fprintf(c.out, "Work that came due before the restore may be on hold.\nTo do: %s\n", c.adaptAdvice(finding.WorkOnHold.Kind().Advice, as))
 		return
 	}
 	var waiting []string
@@ -130,16 +129,6 @@ func (c *console) mentionOverdue(api *client.Client, as operator) {
 	}
 	if len(waiting) > 0 {
 		fmt.Fprintf(c.out, "Work that came due before the restore is on hold, because it may have been done or cancelled since the backup: %s.\nTo do: %s\n",
-			strings.Join(waiting, ", "), c.adaptAdvice(overdueAdvice, as))
+			strings.Join(waiting, ", "), c.adaptAdvice(finding.WorkOnHold.Kind().Advice, as))
 	}
-}
-
-// overdue is doctor's check for work that a restore holds back.
-func (x examination) overdue() []client.Finding {
-	for _, n := range x.overview.Nodes {
-		if n.Health != nil && n.Health.Overdue {
-			return []client.Finding{{What: "work that came due before a restore is on hold", Do: overdueAdvice}}
-		}
-	}
-	return nil
 }

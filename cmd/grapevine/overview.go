@@ -20,15 +20,6 @@ func fetchOverview(c *console, wait time.Duration, operates bool) (client.Overvi
 	return c.client.Status(ctx)
 }
 
-// reportsOf converts an overview to the input of health.Of, as far as the overview has the data.
-func reportsOf(o client.Overview) health.Reports {
-	s := health.Reports{Ring: o.Ring}
-	for _, r := range o.Nodes {
-		s.Nodes = append(s.Nodes, health.ViewOf(r))
-	}
-	return s
-}
-
 // reportParts extracts one part from the report of each ring member.
 func reportParts[T any](o client.Overview, part func(client.NodeReport) *T) (out []answer[T]) {
 	for _, r := range o.Nodes {

@@ -10,6 +10,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/node/ops/health"
 	"grapevine/p2p"
 	"grapevine/store/memdb"
 	"grapevine/testnet/simcluster"
@@ -76,7 +77,7 @@ func TestDifferentBuildsEndWithTheLastRestartOfAnUpgrade(t *testing.T) {
 
 func TestALongLogForALivingNodeEndsOnceItsLinksWork(t *testing.T) {
 	onNodes(t, 3, func(s *simulatedSite) {
-		s.restartWith(1, misreport(func(r *ownReport) { r.Health.Stability.LogEntries *= logThreshold }))
+		s.restartWith(1, misreport(func(r *ownReport) { r.Health.Stability.LogEntries *= health.MaxLog }))
 		s.Net.Sever("node-a", "node-c") // or else it would pass the confirmations on
 		s.Net.Sever("node-b", "node-c")
 		s.Join("ada", "bob", "eve")
@@ -91,31 +92,14 @@ func TestALongLogForALivingNodeEndsOnceItsLinksWork(t *testing.T) {
 	})
 }
 
-// The node that is down must be one that the queried node has forgotten. Otherwise it is reported as down.
-func TestALogForANodeThatIsDownEndsOnceItIsForgottenEverywhere(t *testing.T) {
-	onNodes(t, 3, func(s *simulatedSite) {
-		var lost atomic.Bool
-		s.restartWith(1, loseRingViews(&lost))
-		s.Converge()
-		lost.Store(true)
-		s.Crash(2)
-		s.Join("ada", "bob", "eve")
-		s.awaitOutput("forget --yes node-c", "is removed")
-		s.solve("for node-c, down", func(s *simulatedSite, a advice) {
-			a.run("forget")
-			lost.Store(false) // the command has no effect until its result reaches node-b
-		})
-	})
-}
-
 func TestBacklogsEndOnceTheLoadDrops(t *testing.T) {
 	for says, c := range map[string]struct {
 		waiting       client.Waiting
 		advises, flag string
 	}{
-		"are waiting for fan-out":       {client.Waiting{Fanout: 2 * backlogThreshold}, "top", "--once"},
-		"not in the search index yet":   {client.Waiting{Search: 2 * backlogThreshold}, "top", "--once"},
-		"are waiting for another owner": {client.Waiting{Unacknowledged: 2 * unackedThreshold}, "rtt", ""},
+		"are waiting for fan-out":       {client.Waiting{Fanout: 2 * health.MaxBacklog}, "top", "--once"},
+		"not in the search index yet":   {client.Waiting{Search: 2 * health.MaxBacklog}, "top", "--once"},
+		"are waiting for another owner": {client.Waiting{Unacknowledged: 2 * health.MaxUnacknowledged}, "rtt", ""},
 	} {
 		t.Run(says, func(t *testing.T) {
 			onNodes(t, 2, func(s *simulatedSite) {

@@ -13,6 +13,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"grapevine/node/config"
+	"grapevine/node/ops/finding"
 	"grapevine/services/social"
 )
 
@@ -25,6 +26,7 @@ func TestTheReferencePagesAreCurrent(t *testing.T) {
 	const rewrite = "`go generate ./cmd/grapevine`"
 	for name, write := range map[string]func(*testing.T, *markdown){
 		"Settings": writeSettings, "Commands": writeCommands, "Limits": writeLimits, "Metrics": writeMetrics,
+		"Findings": writeFindings,
 	} {
 		t.Run(name, func(t *testing.T) {
 			var page markdown
@@ -164,4 +166,13 @@ func flagSyntax(f *kong.Flag) string {
 		return "--[no-]" + f.Name
 	}
 	return strings.Replace(f.String(), ", ", "|", 1)
+}
+
+func writeFindings(_ *testing.T, page *markdown) {
+	page.paragraph("These are the codes in `grapevine status`, `grapevine doctor`, the dashboard and the metric\n" +
+		"`grapevine_findings`. [Health](../health.md) explains the severities. A finding may give more specific advice.")
+	page.table("Code", "Severity", "Check of `doctor`", "What to do")
+	for _, k := range finding.All() {
+		page.row(asCode(string(k.Code)), k.Severity, k.Check, asProse(k.Advice))
+	}
 }

@@ -2,11 +2,11 @@ package main
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/node/ops/health"
 )
 
 type rttVerb struct {
@@ -124,47 +124,15 @@ func (r rttReport) adviceOn(s silentNode) string {
 	return "start it, or fix the network to it"
 }
 
-// clocks returns how far each node's clock is ahead of the cluster's median, in
-// milliseconds. Each node that answers yields one estimate per clock, relative to the
-// median of the clocks it sees; the result is the median of the estimates. A single wrong
-// clock affects neither median.
+// clocks returns how far each node's clock is ahead of the cluster's median, in milliseconds.
 func clocks(all []answer[client.Links]) map[string]float64 {
-	// seen[id] has the estimates for the clock of node id.
-	seen := map[string][]float64{}
+	measured := map[string][]client.Link{}
 	for _, a := range all {
-		if a.err != nil {
-			continue
-		}
-		ahead := map[string]float64{a.member.ID: 0}
-		for _, l := range a.value.Links {
-			if l.Answers {
-				ahead[l.To] = l.OffsetMillis
-			}
-		}
-		var others []float64
-		for _, offset := range ahead {
-			others = append(others, offset)
-		}
-		middle := median(others)
-		for id, offset := range ahead {
-			seen[id] = append(seen[id], offset-middle)
+		if a.err == nil {
+			measured[a.member.ID] = a.value.Links
 		}
 	}
-	out := map[string]float64{}
-	for id, offsets := range seen {
-		out[id] = math.Round(1000*median(offsets)) / 1000
-	}
-	return out
-}
-
-func median(values []float64) float64 {
-	slices.Sort(values)
-	if n := len(values); n%2 == 1 {
-		return values[n/2]
-	} else if n > 0 {
-		return (values[n/2-1] + values[n/2]) / 2
-	}
-	return 0
+	return health.ClockOffsets(measured)
 }
 
 func (r rttReport) print(c *console) {

@@ -25,7 +25,7 @@ func (statusVerb) Help() string {
   grapevine status --watch
   grapevine status -o json | jq .safe_to_restart_next
 
-The columns:
+The columns, with ? for what a node that does not answer cannot say:
 
   OWNED         partitions that the node should have a copy of
   CAUGHT UP     owned partitions that are complete and up to date
@@ -39,14 +39,24 @@ The columns:
 }
 
 // Run fails if there is a problem.
-func (v *statusVerb) Run(c *console) error { return v.run(v.withOptionalToken(c), v.once) }
+func (v *statusVerb) Run(c *console) error {
+	as := v.withOptionalToken(c)
+	return v.run(as, func(within *console) error { return v.once(within, as != c) })
+}
 
-func (v *statusVerb) once(c *console) error {
+func (v *statusVerb) once(c *console, operates bool) error {
 	o, err := fetchOverview(c, v.Timeout, false)
 	if err != nil {
 		return c.withAdvice(err)
 	}
 	r := statusOf(o)
+	if operates {
+		v.addDetails(c, o, &r)
+	}
+	for i := range r.Advice {
+		r.Advice[i].Do = c.adaptAdvice(r.Advice[i].Do, v.operator)
+	}
+	r.doctor = c.adaptAdvice("`grapevine doctor --secret-file FILE`", v.operator)
 	for i := range r.Problems {
 		c.nameLostFiles(&r.Problems[i])
 		r.Problems[i].Do = c.adaptAdvice(r.Problems[i].Do, v.operator)
@@ -65,6 +75,36 @@ func (v *statusVerb) once(c *console) error {
 	return err
 }
 
+// addDetails adds the advice and the causes of problems, which only the operator may see. For them the nodes measure
+// their links, which takes seconds while one is unreachable, so the verdict does not depend on it.
+func (v *statusVerb) addDetails(c *console, public client.Overview, r *statusReport) {
+	if slices.ContainsFunc(public.Nodes, func(n client.NodeReport) bool { return n.Health == nil }) {
+		return
+	}
+	detailed, err := fetchOverview(c, v.Timeout, true)
+	if err != nil {
+		return // status needs no valid token
+	}
+	r.Advice = detailed.Advice
+	for i, p := range r.Problems {
+		if same := slices.IndexFunc(detailed.Problems, func(f client.Finding) bool { return f.What == p.What }); same >= 0 {
+			r.Problems[i].Cause = detailed.Problems[same].Cause
+		}
+	}
+}
+
+// printFinding prints one from the middle of a line.
+func printFinding(c *console, f client.Finding, indent string) {
+	fmt.Fprintln(c.out, f.What)
+	if f.Cause != "" {
+		fmt.Fprintf(c.out, "    last error: %s\n", oneLine(f.Cause, maxErrorWidth))
+	}
+	for _, text := range f.Follows {
+		fmt.Fprintf(c.out, "    as a result, %s\n", text)
+	}
+	fmt.Fprintf(c.out, "%sTo do: %s\n", indent, f.Do)
+}
+
 // statusReport is the output of status.
 type statusReport struct {
 	client.ClusterHealth
@@ -72,6 +112,7 @@ type statusReport struct {
 	Partitions int          `json:"partitions"`
 	Copies     int          `json:"copies"`
 	Nodes      []nodeStatus `json:"nodes"`
+	doctor     string       // the command that shows the advice
 }
 
 // statusOf converts an overview to the output of status. It is pure.
@@ -80,9 +121,15 @@ func statusOf(o client.Overview) statusReport {
 		ClusterHealth: o.Verdict, Cluster: o.Ring.Cluster, Partitions: o.Ring.Partitions, Copies: o.Ring.Copies,
 		Nodes: []nodeStatus{},
 	}
-	seen := reportsOf(o)
+	seen := health.ReportsOf(o)
 	for _, n := range o.Nodes {
-		r.Nodes = append(r.Nodes, rowOf(n, seen.Alive(n.Member.ID)))
+		row := rowOf(n, seen.Alive(n.Member.ID))
+		for _, m := range o.Ring.Members {
+			if m.ID == row.ID && !row.Answers { // it cannot say, but the ring does
+				row.Owned = m.Owned
+			}
+		}
+		r.Nodes = append(r.Nodes, row)
 	}
 	return r
 }
@@ -158,16 +205,23 @@ func (r statusReport) print(c *console) {
 	t := head("node", "health", "alive", "ring", "zone", "owned", "caught up", "copying", "rows", "log entries", "tombstones", "req/s", "latency", "queued", "load", "uptime", "http")
 	for _, n := range r.Nodes {
 		requests, response, queue, used := n.load()
+		said := func(number any) any {
+			if !n.Answers {
+				return "?"
+			}
+			return number
+		}
 		t.add(c.nameOf(n.ID), cmp.Or(n.Health, "no answer"), yes(n.Alive), orDash(ringRole(n.State, n.Edge)), orDash(n.Zone),
-			n.Owned, n.CaughtUp, n.Taking, n.Rows, n.Log, n.Marks, requests, response, queue, used, uptime(n.Uptime), orDash(n.HTTP))
+			n.Owned, said(n.CaughtUp), said(n.Taking), said(n.Rows), said(n.Log), said(n.Marks),
+			requests, response, queue, used, uptime(n.Uptime), orDash(n.HTTP))
 	}
 	c.table(t)
 	for _, p := range r.Problems {
-		fmt.Fprintf(c.out, "\n- %s\n", p.What)
-		for _, text := range p.Follows {
-			fmt.Fprintf(c.out, "    as a result, %s\n", text)
-		}
-		fmt.Fprintf(c.out, "  To do: %s\n", p.Do)
+		fmt.Fprint(c.out, "\n- ")
+		printFinding(c, p, "  ")
+	}
+	if len(r.Advice) > 0 {
+		fmt.Fprintf(c.out, "\nAdvice: %s explains %s that can wait.\n", r.doctor, count(len(r.Advice), "finding"))
 	}
 	if len(r.UnderWay) > 0 {
 		fmt.Fprintf(c.out, "\nIn progress:\n")

@@ -43,6 +43,12 @@ const (
 	HealthFailing  = "failing"  // it cannot do part of its work
 )
 
+// The severities of findings that leave a cluster healthy.
+const (
+	HealthWarning = "warning" // it will cause trouble, or is a risk to a public community
+	HealthAdvice  = "advice"  // it would be a risk once the community is public
+)
+
 // LoadEstimate is the load of a node over the last seconds, and its spare capacity.
 type LoadEstimate struct {
 	Seconds        float64  `json:"seconds" doc:"Length of the measurement, in seconds."`
@@ -75,6 +81,8 @@ type HealthProblem struct {
 	What     string `json:"what" doc:"What is wrong."`
 	Do       string `json:"do" doc:"How to fix it."`
 	Severity string `json:"severity,omitempty" enum:"degraded,failing" doc:"How it affects the node's status."`
+	Code     string `json:"code,omitempty" doc:"The kind of problem, as listed in the reference of findings."`
+	Task     string `json:"task,omitempty" doc:"The periodic task whose last error is the cause."`
 }
 
 // PartitionCounts counts the partitions of a node by state.

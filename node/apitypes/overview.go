@@ -38,6 +38,21 @@ type NodeReport struct {
 
 	Certificate *Certificate `json:"certificate,omitempty" doc:"Absent if the node does not serve HTTPS."`
 	LastBackup  time.Time    `json:"last_backup,omitzero" doc:"When the newest verified backup that it knows of began. Only for the operator."`
+
+	Tasks []Task `json:"tasks,omitempty" doc:"Its periodic tasks, by name. Only for the operator."`
+}
+
+// Task is the state of a periodic task on one node.
+type Task struct {
+	Name          string    `json:"name"`
+	Scope         string    `json:"scope" enum:"node,partition,cluster" doc:"On each node, or on the leaders."`
+	PeriodSeconds float64   `json:"period_s"`
+	Destroys      bool      `json:"destroys,omitempty" doc:"It waits while the node's clock is in doubt."`
+	State         string    `json:"state" enum:"scheduled,running,standby,waiting,retrying,failing,overdue,done"`
+	LastSuccess   time.Time `json:"last_success,omitzero"`
+	LastError     string    `json:"last_error,omitempty" doc:"Kept after a later success."`
+	LastErrorAt   time.Time `json:"last_error_at,omitzero"`
+	Failures      int       `json:"failures" doc:"Since the node started."`
 }
 
 // Contact is how one node sees another member of the ring.
@@ -80,14 +95,18 @@ type ClusterHealth struct {
 	UnderWay []string  `json:"under_way" nullable:"false" doc:"What the nodes are doing in the background."`
 	Upgrade  *Upgrade  `json:"upgrade,omitempty" doc:"As the node with the highest cluster version sees it."`
 
+	Advice []Finding `json:"advice,omitempty" doc:"Findings that leave it healthy. Most are only for the operator."`
+
 	SafeToRestartNext bool     `json:"safe_to_restart_next" doc:"Whether it is safe to restart the next node."`
 	WhyNot            []string `json:"why_not" nullable:"false" doc:"Why it is not safe."`
 }
 
 // Finding is a problem of the cluster, with advice.
 type Finding struct {
-	Severity string   `json:"severity" enum:"degraded,failing" doc:"degraded: all requests are served, but something needs attention. failing: some requests cannot be served."`
+	Severity string   `json:"severity" enum:"degraded,failing,warning,advice" doc:"failing: some requests cannot be served. degraded: something needs attention. The others are not problems."`
 	What     string   `json:"what" doc:"What is wrong."`
 	Follows  []string `json:"follows,omitempty" doc:"Problems caused by this one, which are resolved with it."`
 	Do       string   `json:"do" doc:"How to fix it."`
+	Code     string   `json:"code,omitempty" doc:"The kind of finding, as listed in the reference of findings."`
+	Cause    string   `json:"cause,omitempty" doc:"The last error of the task or service. Only for the operator."`
 }

@@ -55,6 +55,7 @@ type (
 	HeadRoom        = apitypes.HeadRoom
 	Readiness       = apitypes.Readiness
 	HealthProblem   = apitypes.HealthProblem
+	Task            = apitypes.Task
 	PartitionCounts = apitypes.PartitionCounts
 	Transfer        = apitypes.Transfer
 	Kept            = apitypes.Kept
@@ -157,6 +158,8 @@ const (
 
 	HealthOK       = apitypes.HealthOK
 	HealthDegraded = apitypes.HealthDegraded
+	HealthWarning  = apitypes.HealthWarning
+	HealthAdvice   = apitypes.HealthAdvice
 	HealthFailing  = apitypes.HealthFailing
 
 	SpanHour     = apitypes.SpanHour

@@ -11,6 +11,7 @@ import (
 
 	"grapevine/crdt/hlc"
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 	"grapevine/p2p"
 	"grapevine/store/fault"
 )
@@ -135,32 +136,23 @@ func (s *state) isOff() bool { return s.offset().Abs() > MaxSkew }
 
 // Problem returns what is wrong with the system clock, or nil. With HealthFailing, the node must not serve.
 func (c *Clock) Problem() *apitypes.HealthProblem {
-	const fix = "correct the system clock, and keep it synchronized, for example with chrony"
+	var f finding.Finding
 	switch s := c.state.Load(); {
 	case s.isOff() && s.outvoted && s.disputed:
-		return &apitypes.HealthProblem{
-			What: fmt.Sprintf("the node's clock is %s the other node's, and either may be wrong", describe(s.offset())),
-			Do:   "check both machines, and " + fix + "; the node then serves again by itself",
-
-			Severity: apitypes.HealthFailing,
-		}
+		f = finding.ClockDisputed.Found("the node's clock is %s the other node's, and either may be wrong",
+			describe(s.offset()))
 	case s.isOff() && s.outvoted:
-		return &apitypes.HealthProblem{
-			What: fmt.Sprintf("the node's clock is %s the clocks of most other nodes", describe(s.offset())),
-			Do:   fix + "; the node then serves again by itself", Severity: apitypes.HealthFailing,
-		}
+		f = finding.ClockWrong.Found("the node's clock is %s the clocks of most other nodes", describe(s.offset()))
 	case s.isOff():
-		return &apitypes.HealthProblem{
-			What: fmt.Sprintf("the node's clock has jumped, and is %s the time that the node keeps using", describe(s.offset())),
-			Do:   "if the new time is right, wait five minutes or restart the node; otherwise " + fix, Severity: apitypes.HealthDegraded,
-		}
+		f = finding.ClockJumped.Found("the node's clock has jumped, and is %s the time that the node keeps using",
+			describe(s.offset()))
 	case s.trust == doubted:
-		return &apitypes.HealthProblem{
-			What: fmt.Sprintf("the node's clock is %s the time at which it last ran, so scheduled posts, the ends of polls and expiry are delayed", describe(s.origin.Sub(c.cfg.Saved))),
-			Do:   "if the time is right, wait an hour or start another node; otherwise " + fix, Severity: apitypes.HealthDegraded,
-		}
+		f = finding.ClockDoubted.Found("the node's clock is %s the time at which it last ran, "+
+			"so scheduled posts, the ends of polls and expiry are delayed", describe(s.origin.Sub(c.cfg.Saved)))
+	default:
+		return nil
 	}
-	return nil
+	return new(f.OfNode())
 }
 
 func describe(ahead time.Duration) string {

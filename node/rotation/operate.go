@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 	"grapevine/p2p"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
@@ -103,27 +104,27 @@ func texts[T ~string](values []T) []string {
 
 // Problems returns what the operator must do about the secrets.
 func (k *Keeper) Problems() (problems []apitypes.HealthProblem) {
-	add := func(do, format string, args ...any) {
-		problems = append(problems, apitypes.HealthProblem{What: fmt.Sprintf(format, args...), Do: do, Severity: apitypes.HealthDegraded})
-	}
+	add := func(f finding.Finding) { problems = append(problems, f.OfNode()) }
 	if s := *k.state.Load(); s.Phase != done {
 		for _, id := range k.awaited(s) {
-			forget := fmt.Sprintf("`grapevine forget %s --revoke --secret-file FILE`", id.Short())
 			if _, takesPart := s.Nodes[id]; !takesPart {
-				add("if it is yours, run `grapevine secret rotate --secret-file FILE` again; otherwise run "+forget,
-					"the rotation of the secret waits for node %s, which joined after it began", id.Short())
+				add(finding.RotationAwaitsNewNode.Found(
+					"the rotation of the secret waits for node %s, which joined after it began", id.Short(),
+				).With("NODE", id.Short()))
 			} else if !k.cluster.Members.Alive(id) {
-				add("start it; if it will never return, run "+forget, "the rotation of the secret waits for node %s, which is down", id.Short())
+				add(finding.RotationAwaitsDownNode.Found(
+					"the rotation of the secret waits for node %s, which is down", id.Short(),
+				).With("NODE", id.Short()))
 			}
 		}
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.unsaved != nil {
-		add("free space in its data directory, or fix the permissions", "the node cannot save the cluster's secrets: %v", k.unsaved)
+		add(finding.SecretsUnsaved.Found("the node cannot save the cluster's secrets: %v", k.unsaved))
 	}
 	if k.outdated != nil {
-		add("put the new secret into that file; until then the node uses its own encrypted copy", "the node's secret file still has the old secret: %v", k.outdated)
+		add(finding.SecretFileOutdated.Found("the node's secret file still has the old secret: %v", k.outdated))
 	}
 	return problems
 }

@@ -19,6 +19,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/config"
+	"grapevine/node/ops/finding"
 	"grapevine/p2p"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
@@ -316,13 +317,9 @@ func (s *Store) Problems() []apitypes.HealthProblem {
 		for _, wrong := range failures {
 			names = append(names, wrong.Name)
 		}
-		return []apitypes.HealthProblem{{
-			What: "the cluster's latest settings are not in effect, because of a conflict or an error in " +
-				strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", "),
-			Severity: apitypes.HealthDegraded,
-			Do: "read why in the node's log; see the settings with `grapevine config list --secret-file FILE`, " +
-				"and set or unset these; or restart the node with values of its own",
-		}}
+		return []apitypes.HealthProblem{finding.SettingsUnusable.Found(
+			"the cluster's latest settings are not in effect, because of a conflict or an error in %s",
+			strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")).OfNode()}
 	}
 	var names []string
 	now := s.Current().Settings()
@@ -334,8 +331,6 @@ func (s *Store) Problems() []apitypes.HealthProblem {
 	if len(names) == 0 {
 		return nil
 	}
-	return []apitypes.HealthProblem{{
-		What: "settings of the cluster have changed since it started: " + strings.Join(names, ", "), Severity: apitypes.HealthDegraded,
-		Do: "restart these nodes, one at a time",
-	}}
+	return []apitypes.HealthProblem{finding.SettingsNeedRestart.Found(
+		"settings of the cluster have changed since it started: %s", strings.Join(names, ", ")).OfNode()}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 )
 
 // Problems reports that no backup has succeeded yet, or that the newest is damaged or older than two
@@ -27,9 +28,11 @@ func (w *Worker) Problems() []apitypes.HealthProblem {
 	case w.cfg.Now().Sub(w.last) <= 2*w.cfg.Every:
 		return nil
 	}
-	return []apitypes.HealthProblem{{
-		What: what, Do: "see `grapevine backup list --secret-file FILE`, and fix the cause that the node's log names; the backup is retried automatically", Severity: apitypes.HealthDegraded,
-	}}
+	problem := finding.BackupFailing.Found("%s", what).OfNode()
+	if w.failed != nil {
+		problem.Task = TaskName
+	}
+	return []apitypes.HealthProblem{problem}
 }
 
 // Last returns when the newest sound backup that this node knows of began, or the zero time.

@@ -5,10 +5,8 @@ import (
 	"slices"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 )
-
-// LowDiskSpace is the free space below which a disk is reported, in bytes.
-const LowDiskSpace = 2 << 30
 
 // ForAdmins sums up the nodes' reports, without the activity.
 func ForAdmins(all apitypes.Overview) apitypes.AdminOverview {
@@ -24,20 +22,13 @@ func ForAdmins(all apitypes.Overview) apitypes.AdminOverview {
 			out.LastBackup = n.LastBackup
 		}
 	}
-	check := func(name string, lacks func(apitypes.NodeReport) bool) {
-		if slices.ContainsFunc(all.Nodes, lacks) {
-			out.Lacks = append(out.Lacks, name)
+	for _, f := range slices.Concat(all.Problems, all.Advice) {
+		if lack := finding.Code(f.Code).Kind().Lack; lack != "" && !slices.Contains(out.Lacks, lack) {
+			out.Lacks = append(out.Lacks, lack)
 		}
-	}
-	check("disk_space", func(n apitypes.NodeReport) bool {
-		return n.Load != nil && n.Load.Disk.FreeBytes > 0 && n.Load.Disk.FreeBytes < max(LowDiskSpace, n.Load.Disk.ReserveBytes)
-	})
-	check("certificate", func(n apitypes.NodeReport) bool {
-		c := n.Certificate
-		return c != nil && (c.Failing || c.NotAfter.Sub(all.At) < c.NotAfter.Sub(c.NotBefore)/10)
-	})
-	for _, risk := range Risks() {
-		check(risk.Name, risk.Applies)
+		if f.Code != "" && finding.IsProblem(f.Severity) && !slices.Contains(out.Problems, f.Code) {
+			out.Problems = append(out.Problems, f.Code)
+		}
 	}
 	return out
 }

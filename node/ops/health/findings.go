@@ -8,11 +8,12 @@ import (
 	"strings"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 )
 
 // foreignNodes finds nodes that have the same secret but created or joined another cluster. --join
 // does not move them to this one. The smaller of two clusters is assumed to be the wrong one.
-func (s Reports) foreignNodes() (found []apitypes.Finding) {
+func (s Reports) foreignNodes() (found []finding.Finding) {
 	here := 0
 	others := map[string][]View{}
 	for _, v := range s.Nodes {
@@ -28,17 +29,14 @@ func (s Reports) foreignNodes() (found []apitypes.Finding) {
 		if len(there) > 1 {
 			are = "are in contact, but are members"
 		}
-		f := apitypes.Finding{
-			What: fmt.Sprintf("%s %s of another cluster, %s", listed(there), are, cluster),
-			Do: fmt.Sprintf("to move a node to this cluster, start it with --join %s and an empty --data directory, which discards its current data; to keep "+
-				"it separate, start it without --join and with its own secret", s.address()),
-		}
+		f := finding.ForeignNode.Found("%s %s of another cluster, %s", listed(there), are, cluster)
+		join := s.address()
 		if here < len(there) {
-			f.Severity = apitypes.HealthFailing
-			f.What = fmt.Sprintf("the queried node is in its own cluster, %s, not in the cluster of its peers, %s: %s", s.Ring.Cluster, cluster, listed(there))
-			f.Do = fmt.Sprintf("do not change the other nodes. Start the queried node with --join %s and an empty --data directory, which discards the writes that it accepted on its own", cmp.Or(there[0].Member.Gossip, "HOST:PORT"))
+			f = finding.OwnCluster.Found("the queried node is in its own cluster, %s, not in the cluster of its peers, %s: %s",
+				s.Ring.Cluster, cluster, listed(there))
+			join = cmp.Or(there[0].Member.Gossip, "HOST:PORT")
 		}
-		found = append(found, f)
+		found = append(found, f.With("HOST:PORT", join))
 	}
 	return found
 }
@@ -54,7 +52,7 @@ func (s Reports) address() string {
 }
 
 // ringMismatch finds nodes with different views of the ring.
-func (s Reports) ringMismatch() []apitypes.Finding {
+func (s Reports) ringMismatch() []finding.Finding {
 	sides := map[string][]string{}
 	for _, v := range s.Nodes {
 		if v.Err == nil && v.Digest != "" && !s.foreign(v) {
@@ -69,16 +67,14 @@ func (s Reports) ringMismatch() []apitypes.Finding {
 		parts = append(parts, strings.Join(ids, " "))
 	}
 	slices.Sort(parts)
-	return []apitypes.Finding{{
-		What: "nodes disagree on who is in the ring: " + strings.Join(parts, " | "),
-		Do:   "check again in a few seconds; if this persists, fix the network between the two sides",
-	}}
+	return []finding.Finding{finding.RingMismatch.Found("nodes disagree on who is in the ring: %s", strings.Join(parts, " | "))}
 }
 
 // complaints returns the problems that nodes report themselves, each once, with all nodes
 // that report it.
-func (s Reports) complaints() (found []apitypes.Finding) {
+func (s Reports) complaints() (found []finding.Finding) {
 	by := map[apitypes.HealthProblem][]string{}
+	causes := map[apitypes.HealthProblem]string{}
 	var first []apitypes.HealthProblem
 	for _, v := range s.Nodes {
 		for _, p := range v.Health.Problems {
@@ -88,7 +84,7 @@ func (s Reports) complaints() (found []apitypes.Finding) {
 			if by[p] == nil {
 				first = append(first, p)
 			}
-			by[p] = append(by[p], short(v))
+			by[p], causes[p] = append(by[p], short(v)), cmp.Or(causes[p], v.lastError(p.Task))
 		}
 	}
 	for _, p := range first {
@@ -96,20 +92,32 @@ func (s Reports) complaints() (found []apitypes.Finding) {
 		if len(by[p]) > 1 {
 			who = "nodes"
 		}
-		found = append(found, apitypes.Finding{
-			Severity: p.Severity, What: fmt.Sprintf("%s %s: %s", who, strings.Join(by[p], ", "), p.What), Do: p.Do,
+		found = append(found, finding.Finding{
+			Code: p.Code, Severity: cmp.Or(p.Severity, apitypes.HealthDegraded), // the previous release may send none
+			What: fmt.Sprintf("%s %s: %s", who, strings.Join(by[p], ", "), p.What), Cause: causes[p], Do: p.Do,
 		})
 	}
 	for _, v := range s.Nodes {
 		if InRing(v.Member) && v.Err == nil && v.Health.Status != apitypes.HealthOK && len(v.Health.Problems) == 0 {
-			found = append(found, apitypes.Finding{What: fmt.Sprintf("node %s reports that it is %s", short(v), cmp.Or(v.Health.Status, "nothing")), Do: "check its log"})
+			status := cmp.Or(v.Health.Status, "nothing")
+			found = append(found, finding.NodeUnhealthy.Found("node %s reports that it is %s", short(v), status))
 		}
 	}
 	return found
 }
 
+// lastError returns that of one of the node's tasks, or "".
+func (v View) lastError(task string) string {
+	for _, t := range v.Tasks {
+		if t.Name == task {
+			return t.LastError
+		}
+	}
+	return ""
+}
+
 // underReplicated finds the partitions that have fewer complete copies than they should.
-func (s Reports) underReplicated() (found []apitypes.Finding) {
+func (s Reports) underReplicated() (found []finding.Finding) {
 	want := min(s.Ring.Copies, s.active())
 	silent := s.silentNodes()
 	var none, few []int
@@ -123,24 +131,19 @@ func (s Reports) underReplicated() (found []apitypes.Finding) {
 		}
 	}
 	if len(none) > 0 {
-		do := "bring back the nodes that are down; until then that data cannot be read"
+		code := finding.PartitionsUnavailable
 		switch {
 		case s.active() == 0:
-			do = "no node has a weight above 0; restart the nodes that should store data with a --weight"
+			code = finding.NoStorage
 		case s.hasLost():
-			do = LostAdvice
+			code = finding.PartitionsLost
 		}
-		found = append(found, apitypes.Finding{
-			Severity: apitypes.HealthFailing,
-			What:     fmt.Sprintf("no reachable node has a complete copy of %s: %s", Count(len(none), "partition"), firstFew(none)),
-			Do:       do,
-		})
+		found = append(found, code.Found("no reachable node has a complete copy of %s: %s",
+			Count(len(none), "partition"), firstFew(none)))
 	}
 	if len(few) > 0 {
-		found = append(found, apitypes.Finding{
-			What: fmt.Sprintf("%s with fewer than %s: %s", Count(len(few), "partition"), Count(want, "complete copy"), firstFew(few)),
-			Do:   "bring back the nodes that are down; nodes that are catching up only need time",
-		})
+		found = append(found, finding.CopiesMissing.Found("%s with fewer than %s: %s",
+			Count(len(few), "partition"), Count(want, "complete copy"), firstFew(few)))
 	}
 	return found
 }
@@ -166,14 +169,6 @@ func (s Reports) Holds(id string, partition int) bool {
 		return v.Whole == nil || partition < len(v.Whole) && v.Whole[partition]
 	})
 }
-
-// LostFilesAdvice is the advice for blocks that no node has.
-const LostFilesAdvice = "bring them back with `grapevine restore --files BACKUP --secret-file FILE`, where BACKUP is one from before the loss; " +
-	"if no backup has them, delete the posts or objects that use the files"
-
-// DiskAdvice is the advice for a disk that is full, or will be.
-const DiskAdvice = "free space in the file system of its --data, or enlarge it. Or move data away: add a node (`grapevine join-token --secret-file FILE`), " +
-	"then restart this one with a lower --weight, or with --weight 0 to move everything"
 
 // lackedBySilent reports whether all owners without a complete copy are nodes that do not
 // answer, or have a full disk. Both are reported separately.

@@ -1,5 +1,5 @@
-// Package health evaluates the health of a cluster from the reports of its nodes. It does no I/O,
-// so the console and `grapevine status` can share it and describe a problem in the same words.
+// Package health evaluates the health of a cluster from the reports of its nodes. It does no I/O. Its findings are what
+// `grapevine status` and `doctor`, the dashboard, the admins' overview and the metrics show.
 package health
 
 import (
@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 )
 
 // Reports holds the reports of all nodes from about the same time.
@@ -29,6 +30,7 @@ type View struct {
 	Err error
 
 	Health  apitypes.Health
+	Tasks   []apitypes.Task
 	Cluster string    // the cluster it is in, "" if unknown
 	Digest  string    // of its ring view, "" if unknown
 	Sees    []Contact // the other members of the ring
@@ -42,13 +44,22 @@ type Contact = apitypes.Contact
 
 // ViewOf extracts the health information from a node's report.
 func ViewOf(r apitypes.NodeReport) View {
-	v := View{Member: r.Member, Sees: r.Sees}
+	v := View{Member: r.Member, Sees: r.Sees, Tasks: r.Tasks}
 	if r.Health == nil {
 		v.Err = errors.New(cmp.Or(r.Error, "it does not answer"))
 		return v
 	}
 	v.Health = *r.Health
 	return v
+}
+
+// ReportsOf converts an overview to the input of Of, as far as the overview has the data.
+func ReportsOf(o apitypes.Overview) Reports {
+	s := Reports{Ring: o.Ring}
+	for _, r := range o.Nodes {
+		s.Nodes = append(s.Nodes, ViewOf(r))
+	}
+	return s
 }
 
 // Contacts converts a node's list of members to its contacts: the other members of its
@@ -69,26 +80,36 @@ const Gone = "gone"
 // InRing reports whether a node is a member of the ring, so that its absence matters.
 func InRing(m apitypes.Member) bool { return m.RingState != Gone && m.RingState != "" }
 
-// Of returns the health of a cluster. Its lists are never nil.
-func Of(s Reports) apitypes.ClusterHealth {
-	v := apitypes.ClusterHealth{Problems: []apitypes.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), Upgrade: s.upgrade(), WhyNot: s.restartBlockers()}
-	v.Problems = append(v.Problems, slices.Concat(s.silent(), s.foreignNodes(), s.brokenLinks(), s.ringMismatch(), s.complaints(), s.underReplicated())...)
-	for i := range v.Problems {
-		v.Problems[i].Severity = cmp.Or(v.Problems[i].Severity, apitypes.HealthDegraded)
+// Of returns the health of a cluster, with the findings of Review. Its released lists are never nil.
+func Of(s Reports, reviewed ...apitypes.Finding) apitypes.ClusterHealth {
+	v := apitypes.ClusterHealth{
+		Problems: []apitypes.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), Upgrade: s.upgrade(),
+		WhyNot: s.restartBlockers(),
 	}
-	slices.SortStableFunc(v.Problems, func(a, b apitypes.Finding) int { return rank(a) - rank(b) })
+	found := slices.Concat(s.silent(), s.foreignNodes(), s.brokenLinks(), s.ringMismatch(), s.complaints(), s.underReplicated())
+	for _, f := range found {
+		v.Problems = append(v.Problems, f.OfCluster())
+	}
+	s.applyNames(&v)
+	for _, f := range reviewed {
+		if finding.IsProblem(f.Severity) {
+			v.Problems = append(v.Problems, f)
+		} else {
+			v.Advice = append(v.Advice, f)
+		}
+	}
+	worstFirst := func(a, b apitypes.Finding) int { return rank(a) - rank(b) }
+	slices.SortStableFunc(v.Problems, worstFirst)
+	slices.SortStableFunc(v.Advice, worstFirst)
 	v.Well = len(v.Problems) == 0
 	v.SafeToRestartNext = len(v.WhyNot) == 0
-	s.applyNames(&v)
 	return v
 }
 
 // rank returns the sort order of a finding, the worst first.
 func rank(f apitypes.Finding) int {
-	if f.Severity == apitypes.HealthFailing {
-		return 0
-	}
-	return 1
+	order := []string{apitypes.HealthFailing, apitypes.HealthDegraded, apitypes.HealthWarning, apitypes.HealthAdvice}
+	return slices.Index(order, f.Severity)
 }
 
 func (s Reports) notes() []string {

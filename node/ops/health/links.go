@@ -5,33 +5,28 @@ import (
 	"slices"
 	"strings"
 
-	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 )
 
 // Broken links between responding nodes are reported as one problem if they split the cluster into
 // sides, and otherwise as one problem per pair of nodes.
 
-// linkAdvice is the advice for these problems.
-const linkAdvice = "check the network between their --p2p and --gossip addresses (TCP, and UDP for gossip), and that --advertise is a host that the others can reach"
-
 // brokenLinks returns findings for nodes that respond to the queried node but cannot reach each
 // other.
-func (s Reports) brokenLinks() (found []apitypes.Finding) {
+func (s Reports) brokenLinks() (found []finding.Finding) {
 	if sides := s.sides(); len(sides) > 1 {
 		var names []string
 		for _, side := range sides {
 			names = append(names, strings.Join(side, " "))
 		}
-		return []apitypes.Finding{{
-			Severity: apitypes.HealthFailing, Do: linkAdvice, Follows: s.falseDownReports(s.Nodes, s.Nodes),
-			What: "the network is split into groups that cannot reach each other: " + strings.Join(names, " | "),
-		}}
+		f := finding.Split.Found("the network is split into groups that cannot reach each other: %s", strings.Join(names, " | "))
+		return []finding.Finding{f.Causing(s.falseDownReports(s.Nodes, s.Nodes)...)}
 	}
 	for i, a := range s.Nodes {
 		for _, b := range s.Nodes[i+1:] {
 			if what := s.describeLink(a, b); what != "" {
 				pair := []View{a, b}
-				found = append(found, apitypes.Finding{What: what, Do: linkAdvice, Follows: s.falseDownReports(pair, pair)})
+				found = append(found, finding.LinkBroken.Found("%s", what).Causing(s.falseDownReports(pair, pair)...))
 			}
 		}
 	}

@@ -5,11 +5,6 @@ import "slices"
 // OwnsLost is the problem that a node reports if it owns lost partitions. Of lists them for the whole cluster instead.
 const OwnsLost = "it owns lost partitions: no reachable node has a complete copy, so requests that need them get 503"
 
-// LostAdvice is the advice for lost partitions.
-const LostAdvice = "start a node that had them on its old disk, even a forgotten one. If no such disk is left, " +
-	"run `grapevine restore --lost BACKUP --secret-file FILE`, " +
-	"or go on without their data: `grapevine repair --start-empty --secret-file FILE`"
-
 // hasLost reports whether a node has found lost partitions.
 func (s Reports) hasLost() bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool { return v.Health.Partitions.Lost > 0 })

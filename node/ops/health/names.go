@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 
 	"grapevine/node/apitypes"
@@ -57,19 +58,28 @@ func (n Names) replace(text string, places map[string]string) string {
 	})
 }
 
-// applyNames replaces the ids in the findings with names.
-func (s Reports) applyNames(v *apitypes.ClusterHealth) {
+// InFinding replaces the ids in a finding with names.
+func (n Names) InFinding(f apitypes.Finding) apitypes.Finding {
+	f.What, f.Do, f.Follows = n.In(f.What), n.Short(f.Do), slices.Clone(f.Follows)
+	for i, text := range f.Follows {
+		f.Follows[i] = n.Short(text)
+	}
+	return f
+}
+
+func (s Reports) names() Names {
 	members := make([]apitypes.Member, len(s.Nodes))
 	for i, n := range s.Nodes {
 		members[i] = n.Member
 	}
-	names := NamesOf(members)
-	for i := range v.Problems {
-		p := &v.Problems[i]
-		p.What, p.Do = names.In(p.What), names.Short(p.Do)
-		for j := range p.Follows {
-			p.Follows[j] = names.Short(p.Follows[j])
-		}
+	return NamesOf(members)
+}
+
+// applyNames replaces the ids in the findings with names.
+func (s Reports) applyNames(v *apitypes.ClusterHealth) {
+	names := s.names()
+	for i, f := range v.Problems {
+		v.Problems[i] = names.InFinding(f)
 	}
 	for _, list := range [][]string{v.Notes, v.UnderWay, v.WhyNot} {
 		for i := range list {

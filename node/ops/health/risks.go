@@ -1,13 +1,16 @@
 package health
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 )
 
-// publicNode is a node with a --public-url, which means that strangers can reach it.
+// publicNode is a node as strangers would find it.
 type publicNode apitypes.NodeReport
 
 func (n publicNode) has(setting string) bool { return slices.Contains(n.Settings.Common, setting) }
@@ -23,56 +26,85 @@ func (n publicNode) exposesOperations() bool {
 	return !n.has("admin") && (!n.has("acme") || !n.Settings.Loopback)
 }
 
-// Risk is a default or a setting that is harmless on a private node, but not on a public one.
-type Risk struct {
-	applies        func(publicNode) bool
-	Name, What, Do string // Name is as in apitypes.AdminOverview.Lacks
+// risk is a default or a setting that is harmless on a private node, but not on a public one.
+type risk struct {
+	found   finding.Finding
+	applies func(publicNode) bool
 }
 
-// Applies reports whether a node has the risk.
-func (r Risk) Applies(n apitypes.NodeReport) bool {
-	return n.Settings != nil && r.applies(publicNode(n))
-}
-
-// Risks returns all of them.
-func Risks() []Risk {
-	const onEachNode = "; change every such node, and restart one at a time"
+func risks() []risk {
 	without := func(setting string) func(publicNode) bool {
 		return func(n publicNode) bool { return !n.has(setting) }
 	}
-	return []Risk{{
+	return []risk{{
+		finding.NoHTTPS.Found("--public-url is not HTTPS: passwords and tokens cross the internet in clear text, " +
+			"and most apps refuse to connect"),
 		func(n publicNode) bool {
 			return strings.HasPrefix(n.Settings.PublicURL, "http:") && !apitypes.OnLoopback(n.Settings.PublicURL)
 		},
-		"https", "--public-url is not HTTPS: passwords and tokens cross the internet in clear text, and most apps refuse to connect",
-		"use an https:// URL, with --acme to get a certificate or with a TLS proxy in front of the nodes" + onEachNode,
 	}, {
+		finding.NoEmail.Found("there is no SMTP server: members get no email, " +
+			"and password reset codes are written to the log"),
 		without("smtp"),
-		"email", "there is no SMTP server: members get no email, and password reset codes are written to the log",
-		"run `grapevine config set --smtp smtp://USER@HOST:587 --smtp-password-file PASSWORD-FILE --mail-from ADDRESS --secret-file FILE`",
 	}, {
+		finding.NoBackups.Found("there are no scheduled backups: replicas do not protect against mistakes, " +
+			"or the loss of all machines"),
 		without("backup-to"),
-		"backups", "there are no scheduled backups: replicas do not protect against mistakes, or the loss of all machines",
-		"run `grapevine config set --backup-to s3://BUCKET/PREFIX --secret-file FILE`, or name a directory on other storage",
 	}, {
+		finding.BackupsUnencrypted.Found("scheduled backups are not encrypted: " +
+			"whoever can read them can read direct messages and email addresses"),
 		func(n publicNode) bool { return n.has("backup-to") && !n.has("backup-recipients") },
-		"backup_encryption", "scheduled backups are not encrypted: whoever can read them can read direct messages and email addresses",
-		"make a key with `age-keygen -o backup-key.txt`, keep that file away from the nodes, and run `grapevine config set --backup-recipients PUBLIC-KEY --secret-file FILE`",
 	}, {
+		finding.NoSignUpLimit.Found("there is no sign-up limit: one client can create any number of accounts"),
 		without("signups-per-minute"),
-		"sign_up_limit", "there is no sign-up limit: one client can create any number of accounts",
-		"run `grapevine config set --signups-per-minute 10 --secret-file FILE`, and restart one node at a time",
 	}, {
+		finding.NoFFmpeg.Found("ffmpeg is not installed: videos get no preview, and those of iPhones stay in HEVC, " +
+			"which some browsers cannot play"),
 		func(n publicNode) bool { return n.Settings.LacksFFmpeg },
-		"ffmpeg", "ffmpeg is not installed: videos get no preview, and those of iPhones stay in HEVC, which some browsers cannot play",
-		"install ffmpeg, as with `apt install ffmpeg`" + onEachNode,
 	}, {
+		finding.MetricsPublic.Found("/metrics and the cluster's status are open to everyone"),
 		publicNode.exposesOperations,
-		"private_metrics", "/metrics and the cluster's status are open to everyone",
-		"set --admin 127.0.0.1:7403, and have your monitoring scrape that address" + onEachNode,
 	}, {
+		finding.ProxyUntrusted.Found("the TLS proxy is not trusted: all its clients share one rate limit, " +
+			"so one of them can lock out the others"),
 		func(n publicNode) bool { return n.behindProxy() && !n.has("trusted-proxies") },
-		"trusted_proxy", "the TLS proxy is not trusted: all its clients share one rate limit, so one of them can lock out the others",
-		"set --trusted-proxies to the proxy's address or, without a proxy, set --acme" + onEachNode,
 	}}
+}
+
+// unfitForPublic reports each risk once, with the nodes that have it. It is only advice unless one of them is public.
+func (o review) unfitForPublic() (found []finding.Finding) {
+	for _, r := range risks() {
+		f := r.found
+		f.Severity = apitypes.HealthAdvice
+		var at []string
+		for _, n := range o.Nodes {
+			if n.Settings == nil || !r.applies(publicNode(n)) {
+				continue
+			}
+			if at = append(at, shortID(n.Member.ID)); n.Settings.PublicURL != "" {
+				f.Severity = r.found.Severity
+			}
+		}
+		if len(at) < len(o.where(func(n apitypes.NodeReport) bool { return n.Settings != nil })) {
+			f.What = "on " + strings.Join(at, ", ") + ", " + f.What
+		}
+		if len(at) > 0 {
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+func (o review) differentPublicURLs() []finding.Finding {
+	public := o.where(func(n apitypes.NodeReport) bool { return n.Settings != nil && n.Settings.PublicURL != "" })
+	byURL := grouped(public, func(n apitypes.NodeReport) string { return n.Settings.PublicURL })
+	if len(byURL) < 2 {
+		return nil
+	}
+	var uses []string
+	for _, url := range slices.Sorted(maps.Keys(byURL)) {
+		uses = append(uses, fmt.Sprintf("%s on %s", url, strings.Join(byURL[url], ", ")))
+	}
+	return []finding.Finding{finding.PublicURLsDiffer.Found(
+		"links depend on the node that made them, because --public-url is %s", strings.Join(uses, " and "))}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 )
 
 // Nodes that do not answer are one problem. Its consequences, such as complaints of other
@@ -14,7 +15,7 @@ import (
 // silent finds the nodes that do not respond. If they are the majority, the queried node is
 // probably cut off itself; if they are exactly half, it is impossible to tell which half is cut
 // off.
-func (s Reports) silent() []apitypes.Finding {
+func (s Reports) silent() []finding.Finding {
 	members := 0
 	var asked *View
 	for i, v := range s.Nodes {
@@ -30,25 +31,27 @@ func (s Reports) silent() []apitypes.Finding {
 	if asked == nil || 2*reached > members || len(silent) == 0 {
 		return s.silentFindings(silent)
 	}
-	f := apitypes.Finding{Severity: apitypes.HealthFailing, Follows: s.consequences(silent)}
+	var f finding.Finding
 	switch {
 	case members == 2:
 		other := short(silent[0])
-		f.What = fmt.Sprintf("nodes %s and %s cannot reach each other: one of them is down or cut off, and with only two nodes it is impossible to tell which", short(*asked), other)
-		f.Do = fmt.Sprintf("check whether %s is running: start it if not, or else fix the network between the two. Both keep accepting writes, which are "+
-			"merged afterwards. A third node would show which one has failed", other)
+		f = finding.HalfUnreachable.Found("nodes %s and %s cannot reach each other: one of them is down or cut off, "+
+			"and with only two nodes it is impossible to tell which", short(*asked), other)
+		f.Do = "check whether " + other + " is running: start it if not, or else fix the network between the two. " +
+			"Both keep accepting writes, which are merged afterwards. A third node would show which one has failed"
 	case 2*reached == members:
-		f.What = fmt.Sprintf("the queried node, %s, reaches only half of the %d nodes: it cannot tell which half is down or cut off", short(*asked), members)
-		f.Do = "check the network between the two halves, and query a node in the other half; if those nodes are down, start them"
+		f = finding.HalfUnreachable.Found("the queried node, %s, reaches only half of the %d nodes: "+
+			"it cannot tell which half is down or cut off", short(*asked), members)
 	default:
-		f.What = fmt.Sprintf("the queried node, %s, reaches only %d of %d nodes: it is probably cut off itself", short(*asked), reached, members)
-		f.Do = "check its network, and query another node; if the others are really down, start them"
+		f = finding.CutOff.Found("the queried node, %s, reaches only %d of %d nodes: it is probably cut off itself",
+			short(*asked), reached, members)
 	}
 	if members > 2 {
-		f.Follows = append([]string{"it cannot reach " + listed(silent)}, f.Follows...)
+		f = f.Causing("it cannot reach " + listed(silent))
 	}
+	f = f.Causing(s.consequences(silent)...)
 	f.Do += s.movedAdvice(silent)
-	return []apitypes.Finding{f}
+	return []finding.Finding{f}
 }
 
 // movedAdvice returns advice for nodes that the queried node has not seen since it started: they
@@ -72,37 +75,32 @@ func (s Reports) silentNodes() (out []View) {
 
 // silentFindings returns one finding for all nodes that are down, and one for each node that others
 // can reach although the queried node cannot.
-func (s Reports) silentFindings(silent []View) (found []apitypes.Finding) {
+func (s Reports) silentFindings(silent []View) (found []finding.Finding) {
 	var down []View
 	for _, v := range silent {
 		if !s.Alive(v.Member.ID) {
 			down = append(down, v)
 			continue
 		}
-		found = append(found, apitypes.Finding{
-			What:    fmt.Sprintf("node %s is alive, but %v", short(v), v.Err),
-			Do:      "check its log, and the network path to it",
-			Follows: s.consequences([]View{v}),
-		})
+		f := finding.NodeSilent.Found("node %s is alive, but %v", short(v), v.Err)
+		found = append(found, f.Causing(s.consequences([]View{v})...))
 	}
 	if len(down) == 0 {
 		return found
 	}
-	f := apitypes.Finding{Follows: s.consequences(down)}
-	if len(down) == 1 {
-		f.What = listed(down) + " is down or cut off"
-		f.Do = fmt.Sprintf("start it again with the same --data and secret or, if it is running, fix the network to it; it then catches up automatically. If "+
-			"it will never return, run `grapevine forget %s --secret-file FILE`", short(down[0]))
-	} else {
-		f.What = listed(down) + " are down or cut off"
-		f.Do = "start them again with the same --data and secret or, if they are running, fix the network to them; they then catch up automatically. If one " +
-			"will never return, run `grapevine forget NODE --secret-file FILE`"
+	f := finding.NodeDown.Found("%s is down or cut off", listed(down)).With("NODE", short(down[0]))
+	if len(down) > 1 {
+		plural := strings.NewReplacer("start it", "start them", "it is", "they are", "to it", "to them",
+			"it then catches", "they then catch", "If it", "If one")
+		f = finding.NodeDown.Found("%s are down or cut off", listed(down))
+		f.Do = plural.Replace(f.Do)
 	}
+	f = f.Causing(s.consequences(down)...)
 	f.Do += s.movedAdvice(down)
 	if s.lost(down) != "" {
 		f.Severity = apitypes.HealthFailing
 	}
-	return append([]apitypes.Finding{f}, found...)
+	return append([]finding.Finding{f}, found...)
 }
 
 // consequences returns the consequences of the absence of nodes.

@@ -2,12 +2,12 @@ package operator
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/finding"
 	"grapevine/node/ops/health"
 	"grapevine/p2p"
 	"grapevine/store/replica"
@@ -15,11 +15,13 @@ import (
 )
 
 // Health implements httpapi.Cluster.
-func (s *Service) Health(ctx context.Context) apitypes.Health {
+func (s *Service) Health(ctx context.Context) apitypes.Health { return s.health(ctx, s.Readiness(ctx)) }
+
+func (s *Service) health(ctx context.Context, readiness apitypes.Readiness) apitypes.Health {
 	h := apitypes.Health{
 		Status: apitypes.HealthOK, Node: string(s.self()), Name: s.name(ctx), Version: s.cfg.Version, Formats: s.cfg.Formats, Upgrade: new(s.cfg.Upgrade.Status()),
 		StartedAt: s.cfg.Started.UTC(), UptimeSeconds: time.Since(s.cfg.Started).Seconds(),
-		RingState: s.ringState(), Readiness: s.Readiness(ctx), Problems: []apitypes.HealthProblem{},
+		RingState: s.ringState(), Readiness: readiness, Problems: []apitypes.HealthProblem{},
 		Transfers: []apitypes.Transfer{}, Engine: s.cfg.Engine.Stats(), Load: s.load.Load(),
 	}
 	h.Overdue = s.cfg.HasOverdue != nil && s.cfg.HasOverdue()
@@ -166,19 +168,18 @@ func (a absence) problem() apitypes.HealthProblem {
 		why = append(why, "log entries and tombstones are being kept for it")
 	}
 	short := a.node.Short()
-	return apitypes.HealthProblem{
-		What: health.Down(short, why...),
-		Do:   fmt.Sprintf("start it or fix the network to it; if it will never return, run `grapevine forget %s --secret-file FILE`, so that the others restore its copies", short),
-	}
+	f := finding.NodeDown.Found("%s", health.Down(short, why...))
+	return f.With("NODE", short).OfNode()
 }
 
 // judge adds the node's problems to h, and sets its status by the worst of them.
 func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
-	worse := func(status string, p apitypes.HealthProblem) {
-		p.Severity = status
-		h.Problems = append(h.Problems, p)
-		if h.Status != apitypes.HealthFailing {
-			h.Status = status
+	add := func(problems ...apitypes.HealthProblem) {
+		for _, p := range problems {
+			h.Problems = append(h.Problems, p)
+			if h.Status != apitypes.HealthFailing {
+				h.Status = p.Severity
+			}
 		}
 	}
 	explained := []string{aboutToFound, leaving, left, draining}
@@ -186,55 +187,42 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 		explained = append(explained, joining, catchingUp)
 	}
 	if doubt := s.cfg.Founding.Doubt(); doubt != nil && !s.unjoined() {
-		severity := apitypes.HealthDegraded
-		if doubt.Unready {
-			severity = apitypes.HealthFailing
+		f := finding.FoundedByMistake.Found("%s", doubt.What).Advise(doubt.Do)
+		if !doubt.Unready {
+			f.Severity = apitypes.HealthDegraded
 		}
-		worse(severity, apitypes.HealthProblem{What: doubt.What, Do: doubt.Do})
+		add(f.OfNode())
 		explained = append(explained, doubt.What)
 	}
 	if p := s.cfg.ClockProblem(); p != nil {
-		worse(p.Severity, *p)
+		add(*p)
 		explained = append(explained, p.What)
 	}
 	if r := h.Readiness; !r.Ready && !slices.Contains(explained, r.Reason) {
-		worse(apitypes.HealthDegraded, apitypes.HealthProblem{What: h.Readiness.Reason, Do: s.notReadyAdvice(r.Reason)})
+		add(s.notReady(r.Reason).OfNode())
 	}
 	if s.cfg.Edge && h.RingState != "" {
-		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
-			What: "this node was started with --edge, but it is a member of the ring and holds data",
-			Do:   "remove it with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, and start it with --edge and an empty --data; or start it without --edge",
-		})
+		add(finding.EdgeHoldsData.Found(
+			"this node was started with --edge, but it is a member of the ring and holds data").OfNode())
 	}
 	if h.Partitions.Lost > 0 {
-		worse(apitypes.HealthFailing, apitypes.HealthProblem{What: health.OwnsLost, Do: health.LostAdvice})
+		add(finding.PartitionsLost.Found(health.OwnsLost).OfNode())
 	}
 	if behind := h.Partitions.Owned - h.Partitions.CaughtUp - h.Partitions.Lost; behind > 0 && !h.Engine.ReadOnly {
-		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
-			What: fmt.Sprintf("%d of %d partitions are catching up", behind, h.Partitions.Owned),
-			Do:   "wait",
-		})
+		add(finding.CatchingUp.Found("%d of %d partitions are catching up", behind, h.Partitions.Owned).OfNode())
 	}
 	for _, a := range down {
-		worse(apitypes.HealthDegraded, a.problem())
+		add(a.problem())
 	}
 	if unserved > 0 {
-		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
-			What: health.Unserved(unserved),
-			Do:   "start the owners or fix the network to them; they then receive the writes automatically",
-		})
+		add(finding.OwnersUnreachable.Found("%s", health.Unserved(unserved)).OfNode())
 	}
 	if s.alone() && !s.unjoined() {
-		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
-			What: "this node is alone in its cluster, although --join lists other nodes",
-			Do:   "all others have left or were forgotten: start more nodes with --join and this one's address; to run it alone, start it without --join",
-		})
+		add(finding.Alone.Found("this node is alone in its cluster, although --join lists other nodes").OfNode())
 	}
-	for _, p := range s.cfg.Problems() {
-		worse(p.Severity, p)
-	}
+	add(s.cfg.Problems()...)
 	if h.Engine.ReadOnly && h.Partitions.Owned+h.Partitions.Coming > 0 {
-		worse(apitypes.HealthFailing, apitypes.HealthProblem{What: "the disk is nearly full: this node is rejecting writes", Do: health.DiskAdvice})
+		add(finding.DiskFull.Found("the disk is nearly full: this node is rejecting writes").OfNode())
 	}
 }
 
@@ -253,13 +241,14 @@ func (s *Service) unjoined() bool {
 	return view != nil && len(view.Members()) == 1 && view.Members()[0].Node == s.self() && s.cfg.Joins()
 }
 
-// notReadyAdvice returns advice for a node that is not ready.
-func (s *Service) notReadyAdvice(reason string) string {
+// notReady returns the finding for a node that is not ready.
+func (s *Service) notReady(reason string) finding.Finding {
+	f := finding.NotReady.Found("%s", reason)
 	if reason == indexing {
-		return "wait; if this persists, look for errors of the search index in the node's log"
+		return f.Advise("wait; if this persists, look for errors of the search index in the node's log")
 	}
 	if !s.unjoined() {
-		return "wait; if this persists, check that the --join nodes are running and reachable"
+		return f
 	}
 	other := "HOST:PORT of a node in the intended cluster"
 	for _, m := range s.cfg.Strangers() {
@@ -267,5 +256,6 @@ func (s *Service) notReadyAdvice(reason string) string {
 			other = m.Addrs.Gossip
 		}
 	}
-	return fmt.Sprintf("start it with an empty --data and --join %s, which discards the writes that it has accepted since; to keep its cluster, start it without --join", other)
+	return f.Advise("start it with an empty --data and --join " + other + ", which discards the writes that it has " +
+		"accepted since; to keep its cluster, start it without --join")
 }

@@ -22,6 +22,7 @@ import (
 	"grapevine/node/ops/roster"
 	"grapevine/node/upgrade"
 	"grapevine/p2p"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/replica"
@@ -109,6 +110,8 @@ type Config struct {
 	HasOverdue func() bool
 	// Problems returns additional problems of the node.
 	Problems func() []apitypes.HealthProblem
+	// Tasks returns the state of its periodic tasks.
+	Tasks func() []tasks.Status
 	// Certificate returns the state of the node's TLS certificate. It is nil without HTTPS.
 	Certificate func() apitypes.Certificate
 	// RenewCertificate starts to replace the certificate, and returns its state. It is nil without --acme.

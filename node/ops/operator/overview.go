@@ -71,7 +71,7 @@ func (s *Service) overview(ctx context.Context, flags byte, wait time.Duration) 
 		out.Nodes = append(out.Nodes, r.NodeReport)
 		all.Nodes = append(all.Nodes, r.view())
 	}
-	out.Verdict, out.Lacking = health.Of(all), lacking(all, out.Owners, members)
+	out.Verdict, out.Lacking = health.Of(all, health.Review(out)...), lacking(all, out.Owners, members)
 	return out
 }
 
@@ -212,14 +212,12 @@ func (s *Service) report(ctx context.Context, flags byte) (report, error) {
 	r := report{
 		NodeReport: apitypes.NodeReport{
 			Health: &own, Load: &load, Rates: s.past.Latest(), Sees: health.Contacts(s.Members(ctx)), Rows: s.rows(),
-			Settings: &apitypes.NodeSettings{Common: s.cfg.Settings(), Admin: s.cfg.Admin, PublicURL: s.cfg.PublicURL, Loopback: s.cfg.Loopback, LacksFFmpeg: s.cfg.LacksFFmpeg},
+			Settings: s.settings(), Certificate: s.certificate(),
 		},
 		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.completePartitions(), BlockBytes: s.cfg.BlockBytes(),
 	}
-	if s.cfg.Certificate != nil {
-		r.Certificate = new(s.cfg.Certificate())
-	}
 	if flags&wantPublic == 0 {
+		r.Tasks = s.tasks()
 		links := s.Links(ctx)
 		if r.Links = &links; s.cfg.LastBackup != nil {
 			r.LastBackup = s.cfg.LastBackup()
@@ -240,6 +238,31 @@ func (s *Service) report(ctx context.Context, flags byte) (report, error) {
 		}
 	}
 	return r, nil
+}
+
+func (s *Service) settings() *apitypes.NodeSettings {
+	return &apitypes.NodeSettings{
+		Common: s.cfg.Settings(), Admin: s.cfg.Admin, PublicURL: s.cfg.PublicURL, Loopback: s.cfg.Loopback,
+		LacksFFmpeg: s.cfg.LacksFFmpeg,
+	}
+}
+
+func (s *Service) certificate() *apitypes.Certificate {
+	if s.cfg.Certificate == nil {
+		return nil
+	}
+	return new(s.cfg.Certificate())
+}
+
+func (s *Service) tasks() (all []apitypes.Task) {
+	for _, t := range s.cfg.Tasks() {
+		all = append(all, apitypes.Task{
+			Name: t.Name, Scope: string(t.Scope), PeriodSeconds: t.Period.Seconds(), Destroys: t.Destroys,
+			State: string(t.State), LastSuccess: t.LastSuccess.UTC(), Failures: t.Failures,
+			LastError: t.LastError, LastErrorAt: t.LastErrorAt.UTC(),
+		})
+	}
+	return all
 }
 
 // rows counts the rows of the partitions that the node owns.

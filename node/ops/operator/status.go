@@ -39,7 +39,7 @@ func (s *Service) Status(ctx context.Context) (apitypes.Overview, error) {
 
 // publicReport removes the details that are only for operators.
 func publicReport(r report) report {
-	r.Links, r.Settings, r.Held = nil, nil, nil
+	r.Links, r.Settings, r.Held, r.Tasks = nil, nil, nil, nil
 	if r.Certificate != nil {
 		certificate := *r.Certificate
 		certificate.Error, certificate.Do = "", ""

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/secrets"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -69,6 +70,7 @@ type Service struct {
 	templates map[string]*template.Template
 	cipher    secrets.Cipher
 	local     chan task
+	watch     *tasks.Watch
 }
 
 // task is the payload of a job: a message to send or, without one, a request for a reset.
@@ -85,6 +87,7 @@ type task struct {
 // New returns the service. It fails if a file or a template cannot be used.
 func New(cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, cipher: secrets.NewCipher(cfg.Secrets, "queued mail"), templates: map[string]*template.Template{}, local: make(chan task, maxLocal)}
+	s.watch = tasks.NewWatch(tasks.WatchConfig{Name: TaskName, Probe: s.probe, Settings: s.settings, Memory: maxAge})
 	for _, name := range []string{social.MailConfirm, social.MailReset, social.MailModerated, social.MailSecurity, social.MailStaff} {
 		if err := s.load(name); err != nil {
 			return nil, fmt.Errorf("the template %s.txt: %w; fix it, or omit --mail-templates", name, err)
@@ -131,7 +134,7 @@ func (s *Service) SendTest(ctx context.Context, to string) error {
 	ctx, cancel := context.WithTimeout(ctx, testTime)
 	defer cancel()
 	const body = "The operator of a Grapevine community has sent this email to test its settings. They work.\n"
-	if err := server.send(ctx, rand.Text(), to, "A test from Grapevine", body); err != nil {
+	if err := s.send(ctx, server, rand.Text(), to, "A test from Grapevine", body); err != nil {
 		return social.Errorf(social.Conflict, "the email was not sent: %.500s", strings.ReplaceAll(err.Error(), "\n", ": "))
 	}
 	return nil
@@ -273,5 +276,5 @@ func (s *Service) deliver(ctx context.Context, id string, m social.MailMessage) 
 		s.cfg.Log.Warn("logging an email because --smtp is not set", "to", m.To, "subject", subject, "code", m.Code, "text", body)
 		return nil
 	}
-	return server.send(ctx, id, m.To, subject, body)
+	return s.send(ctx, server, id, m.To, subject, body)
 }

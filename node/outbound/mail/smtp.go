@@ -2,6 +2,7 @@ package mail
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
@@ -15,6 +16,7 @@ import (
 	"unicode"
 
 	gomail "github.com/wneessen/go-mail"
+	"github.com/wneessen/go-mail/smtp"
 	"golang.org/x/net/idna"
 
 	"grapevine/services/platform/text"
@@ -26,12 +28,17 @@ const attemptTime = 20 * time.Second
 // errRefused marks a permanent failure, which is not retried.
 var errRefused = errors.New("permanently rejected")
 
+// errAddress marks a failure that is the fault of the recipient's address.
+var errAddress = errors.New("an address cannot be used")
+
 // server is the SMTP server through which all mail is sent.
 type server struct {
 	host    string
 	options []gomail.Option
 	from    *netmail.Address
 	domain  string // of this cluster
+	// digest is that of its settings.
+	digest [sha256.Size]byte
 }
 
 // unusable stands for a server whose settings are wrong.
@@ -56,6 +63,7 @@ func newServer(cfg Config) (*server, error) {
 		}
 	}
 	s := &server{host: u.Hostname(), domain: domainOf(cfg)}
+	s.digest = sha256.Sum256(fmt.Appendf(nil, "%q", []string{cfg.Server, cfg.Password, cfg.From}))
 	if s.from, err = parseAddress(cfg.From); err != nil {
 		return nil, fmt.Errorf("--mail-from: %w", err)
 	}
@@ -111,7 +119,7 @@ func (s *server) send(ctx context.Context, id, to, subject, body string) error {
 	}
 	recipient, err := parseAddress(to)
 	if err != nil {
-		return errors.Join(errRefused, err)
+		return errors.Join(errRefused, errAddress, err)
 	}
 	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	m.FromMailAddress(s.from)
@@ -133,20 +141,30 @@ func (s *server) send(ctx context.Context, id, to, subject, body string) error {
 // transmit passes a message to the server. It uses SMTPUTF8 (RFC 6531) only for a message with an
 // international address, because a relay bounces such a message if the next server lacks the extension.
 func (s *server) transmit(ctx context.Context, m *gomail.Msg, international bool) error {
-	client, err := gomail.NewClient(s.host, s.options...) // a client is mutated by authentication, so it is not shared
+	client, session, err := s.connect(ctx)
 	if err != nil {
 		return err
 	}
-	session, err := client.DialToSMTPClientWithContext(ctx)
-	if err != nil {
-		return fmt.Errorf("connecting to the SMTP server: %w", err)
-	}
 	defer func() { _ = client.CloseWithSMTPClient(session) }() // the outcome is known by then
 	if offered, _ := session.Extension("SMTPUTF8"); international && !offered {
-		return fmt.Errorf("%w: an address has non-ASCII characters before the @, and the SMTP server does not offer SMTPUTF8", errRefused)
+		return fmt.Errorf("%w: %w: it has non-ASCII characters before the @, and the SMTP server does not offer SMTPUTF8",
+			errRefused, errAddress)
 	}
 	session.SkipSMTPUTF8(!international)
 	return client.SendWithSMTPClient(session, m)
+}
+
+// connect opens a session, and logs in.
+func (s *server) connect(ctx context.Context) (*gomail.Client, *smtp.Client, error) {
+	client, err := gomail.NewClient(s.host, s.options...) // a client is mutated by authentication, so it is not shared
+	if err != nil {
+		return nil, nil, err
+	}
+	session, err := client.DialToSMTPClientWithContext(ctx)
+	if err != nil {
+		return nil, nil, fmt.Errorf("connecting to the SMTP server: %w", err)
+	}
+	return client, session, nil
 }
 
 // parseAddress parses an address, and converts an international domain to punycode.

@@ -129,22 +129,31 @@ func (s *Service) connect(ctx context.Context) (c connection, err error) {
 	if err := s.attempts.Take(time.Now(), ratelimit.Client(ctx)); err != nil {
 		return c, err
 	}
+	if err := s.reach(ctx, &c); err != nil {
+		return c, s.failure(c.Name, err)
+	}
+	return c, nil
+}
+
+// reach completes a connection that has only its Provider.
+func (s *Service) reach(ctx context.Context, c *connection) (err error) {
 	var secret []byte
 	if c.provider, err = discover(ctx, c.Provider); err == nil && c.SealedSecret != nil {
 		secret, err = s.secret.Open(c.SealedSecret, c.Issuer)
 	}
 	if err != nil {
-		return c, s.failure(c.Name, err)
+		return err
 	}
 	scopes := slices.DeleteFunc(strings.Fields(cmp.Or(c.Scope, "profile email")), func(scope string) bool { return scope == oidc.ScopeOpenID })
 	c.oauth = oauth2.Config{
 		ClientID: c.ClientID, ClientSecret: string(secret), Endpoint: c.provider.Endpoint(), RedirectURL: s.redirectURI(), Scopes: slices.Insert(scopes, 0, oidc.ScopeOpenID),
 	}
-	return c, nil
+	return nil
 }
 
 // failure tells the operator why a login has failed, and returns what the visitor may know.
 func (s *Service) failure(name string, err error) error {
+	s.watch.Suspect()
 	s.cfg.Log.Warn("single sign-on has failed; check the provider, and `grapevine community sso`", "error", fmt.Sprintf("%.500s", err))
 	return social.Errorf(social.Unavailable, "single sign-on with %s is not working right now; try again later. Devices that are logged in stay logged in", name)
 }

@@ -22,6 +22,7 @@ import (
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 )
 
@@ -51,15 +52,18 @@ type Service struct {
 	flows      secrets.Envelope[flow]
 	identities secrets.Envelope[social.ExternalIdentity]
 	attempts   *ratelimit.Limiter // each causes requests to the provider
+	watch      *tasks.Watch
 }
 
 // New returns the service.
 func New(cfg Config) *Service {
-	return &Service{
+	s := &Service{
 		cfg: cfg, secret: secrets.NewCipher(cfg.Secrets, "sso client secret"),
 		flows: secrets.NewEnvelope[flow](cfg.Secrets, "sso flows"), identities: secrets.NewEnvelope[social.ExternalIdentity](cfg.Secrets, "sso identities"),
 		attempts: ratelimit.New(300, time.Second, "too many logins from your address"),
 	}
+	s.watch = tasks.NewWatch(tasks.WatchConfig{Name: TaskName, Probe: s.probe, Settings: s.settings, Memory: time.Hour})
+	return s
 }
 
 type flow struct {
@@ -133,23 +137,29 @@ func (s *Service) redeem(
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.ErrorCode == "invalid_grant" {
 		return none, authenticated, errExpired
 	} else if err != nil {
+		if refusesClient(err) {
+			s.watch.Broken(err)
+		}
 		return none, authenticated, s.failure(c.Name, err)
 	}
 	raw, _ := token.Extra("id_token").(string)
 	var said claims
 	id, err := c.provider.VerifierContext(ctx, &oidc.Config{ClientID: c.ClientID, SkipExpiryCheck: true}).Verify(ctx, raw)
-	if err == nil {
-		err = id.Claims(&said)
+	if err != nil {
+		s.watch.Failed(f.State, err)
+		return none, authenticated, s.failure(c.Name, err)
 	}
-	if err == nil {
+	if err = id.Claims(&said); err == nil {
 		err = said.check(c.ClientID, f, s.cfg.Now())
 	}
 	if authenticated = said.authenticated(c.Provider, f, s.cfg.Now()); err == nil {
 		err = s.addUserInfo(ctx, c, token, said)
 	}
 	if err != nil {
+		s.watch.Failed(id.Subject, err)
 		return none, authenticated, s.failure(c.Name, err)
 	}
+	s.watch.Succeeded()
 	return said.person(c.Provider), authenticated, nil
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"grapevine/services/content/media/recordings"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -89,6 +90,7 @@ func (s *Service) convert(ctx context.Context, m schema.Medium) (none social.Med
 	if err := recordings.Convert(running, s.cfg.FFmpeg, from.Name(), to.Name(), s.cfg.MaxPixels, most); recordings.WasInterrupted(err) {
 		return none, err
 	} else if err != nil {
+		s.videos.Suspect()
 		return none, fmt.Errorf("%w: ffmpeg: %w", errInconvertible, err)
 	}
 	size, err := to.Seek(0, io.SeekEnd)
@@ -96,4 +98,23 @@ func (s *Service) convert(ctx context.Context, m schema.Medium) (none social.Med
 		return none, cmp.Or(err, fmt.Errorf("%w: the result is too large", errInconvertible))
 	}
 	return s.add(ctx, schema.Medium{Owner: m.Owner, Media: social.Media{Type: "video/mp4", Size: size}}, io.NewSectionReader(to, 0, size))
+}
+
+// The names of the tasks of WatchConverters.
+const (
+	VideoTaskName = "watch_video_converter"
+	ImageTaskName = "watch_image_converter"
+)
+
+// WatchConverters returns the tasks that fail while a converter does. Since a member's file may be damaged, a failed
+// conversion only has its converter probed.
+func (s *Service) WatchConverters() []tasks.Task {
+	return []tasks.Task{s.videos.Task(), s.images.Task()}
+}
+
+func (s *Service) probeFFmpeg(ctx context.Context) error {
+	if s.cfg.FFmpeg == "" { // that has a finding of its own
+		return nil
+	}
+	return recordings.TryEncoder(ctx, s.cfg.FFmpeg)
 }

@@ -24,6 +24,7 @@ import (
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -71,6 +72,8 @@ type Service struct {
 	downloads downloads
 	cache     diskCache
 	purges    atomic.Pointer[purges]
+	// These watch the converters.
+	videos, images *tasks.Watch
 }
 
 // New returns the service.
@@ -84,10 +87,14 @@ func New(cfg Config) *Service {
 	if cfg.MaxPixels == 0 {
 		cfg.MaxPixels = 50_000_000
 	}
-	return &Service{
+	s := &Service{
 		cfg: cfg, processor: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1),
 		cache: diskCache{dir: cfg.Remote.Dir, limit: cfg.Remote.CacheBytes},
 	}
+	s.videos = tasks.NewWatch(tasks.WatchConfig{Name: VideoTaskName, Probe: s.probeFFmpeg, Memory: time.Hour})
+	s.images = tasks.NewWatch(tasks.WatchConfig{Name: ImageTaskName, Probe: s.processor.Probe, Memory: time.Hour})
+	s.processor.ConversionFailed = s.images.Suspect
+	return s
 }
 
 // MaxBytes returns the maximum size of an upload.

@@ -115,6 +115,8 @@ func (s *Service) videoPreview(ctx context.Context, m schema.Medium, file *os.Fi
 	fit := func(side int) int { return max(1, (side*pictures.PreviewSide+longest/2)/longest) }
 	if frame, err := recordings.Frame(ctx, s.cfg.FFmpeg, m.Type, file.Name(), fit(m.Width), fit(m.Height), s.cfg.MaxPixels); err == nil {
 		preview, _ = s.processor.Prepare(ctx, pictures.PNG, bytes.NewReader(frame), pictures.PreviewSide)
+	} else {
+		s.videos.Suspect()
 	}
 	return preview
 }

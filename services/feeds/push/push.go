@@ -19,6 +19,7 @@ import (
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -50,12 +51,23 @@ type Service struct {
 	vapids   *secrets.Keys[vapid]
 	tokens   secrets.Cipher // encrypts the tokens in subscriptions, so that disks and backups do not expose them
 	imported atomic.Pointer[importedKey]
+	watch    *tasks.Watch
 }
 
 // New returns a Service.
 func New(cfg Config) *Service {
-	return &Service{cfg: cfg, vapids: secrets.Derive("VAPID", newVAPID), tokens: secrets.NewCipher(cfg.Secrets, "tokens in push subscriptions")}
+	return &Service{
+		cfg: cfg, vapids: secrets.Derive("VAPID", newVAPID),
+		tokens: secrets.NewCipher(cfg.Secrets, "tokens in push subscriptions"),
+		watch:  tasks.NewWatch(tasks.WatchConfig{Name: TaskName, Memory: time.Hour}),
+	}
 }
+
+// TaskName is the name of Task.
+const TaskName = "watch_push_services"
+
+// Task returns the task that fails while no push service takes this node's messages.
+func (s *Service) Task() tasks.Task { return s.watch.Task() }
 
 // Subscribe replaces the subscription of who's token. The token argument is that token as the
 // client sent it.

@@ -75,7 +75,7 @@ func (s *Service) Send(ctx context.Context, owner social.Identity, job social.Le
 	if err != nil {
 		return nil, err
 	}
-	status, err := s.post(ctx, sub.PushSubscription, m)
+	status, err := s.post(ctx, owner.User, sub.PushSubscription, m)
 	switch {
 	case err != nil:
 		return nil, err
@@ -133,7 +133,7 @@ func Fits(payload any) bool {
 
 // post sends a message to the push service, and returns the status, or an error if a retry may
 // succeed. A Retry-After delays all messages of the subscription (RFC 8030, 8.4).
-func (s *Service) post(ctx context.Context, sub social.PushSubscription, m Message) (int, error) {
+func (s *Service) post(ctx context.Context, user string, sub social.PushSubscription, m Message) (int, error) {
 	header, body, err := s.request(sub, m)
 	if err != nil {
 		return 0, fmt.Errorf("make a push message: %w", err)
@@ -141,13 +141,27 @@ func (s *Service) post(ctx context.Context, sub social.PushSubscription, m Messa
 	ctx, cancel := context.WithTimeout(ctx, delivery.Timeout)
 	defer cancel()
 	reply, err := s.cfg.Poster.Send(ctx, delivery.Request{URL: sub.Endpoint, Header: header, Body: body})
-	if err != nil {
+	if s.judge(user, sub.Endpoint, reply.Status, err); err != nil {
 		return 0, &social.RetryError{Reason: "the push service cannot be reached: " + err.Error()}
 	}
 	if reply.Status != 408 && reply.Status != 429 && reply.Status < 500 {
 		return reply.Status, nil
 	}
 	return 0, &social.RetryError{Reason: fmt.Sprintf("the push service answered %d", reply.Status), After: min(reply.RetryAfter, messageLife)}
+}
+
+// judge records what the result of a message says of its push service. Members choose their endpoints, so one member's
+// failures do not count. The path of an endpoint is secret, and errors may have it.
+func (s *Service) judge(user, endpoint string, status int, err error) {
+	to, _ := url.Parse(endpoint) // it was checked
+	switch {
+	case err != nil:
+		s.watch.Failed(user, fmt.Errorf("%s cannot be reached", originOf(to)))
+	case status < 300:
+		s.watch.Succeeded()
+	case status == 401 || status == 403 || status >= 500:
+		s.watch.Failed(user, fmt.Errorf("%s answers with status %d", originOf(to), status))
+	}
 }
 
 // request returns the header and the encrypted body of a message.

@@ -121,3 +121,12 @@ func (s *Service) BlockPeople(ctx context.Context, user string, people []social.
 	}
 	return nil
 }
+
+// KnownSettings returns the settings that this node last read, without reading, and whether they have a provider.
+func (s *Service) KnownSettings() (_ social.Settings, hasProvider bool) {
+	r := s.last.Load()
+	if r == nil {
+		return social.Settings{}, false
+	}
+	return r.Settings, r.provider.Issuer != ""
+}

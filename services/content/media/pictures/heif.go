@@ -3,6 +3,7 @@ package pictures
 import (
 	"bytes"
 	"context"
+	_ "embed" // for sample
 	"errors"
 	"fmt"
 	"image"
@@ -58,7 +59,9 @@ func (s *Processor) convert(ctx context.Context, kind string, file io.Reader) (c
 	memory := convertMemory + convertPixelBytes*width*height
 	converter := exec.CommandContext(ctx, s.converter[0], slices.Concat(s.converter[1:], []string{kind, strconv.Itoa(memory)})...)
 	converter.Stdin, converter.Env = bytes.NewReader(data), []string{} // the node's environment contains secrets
-	converted, err = converter.Output()
+	if converted, err = converter.Output(); err != nil && s.ConversionFailed != nil {
+		s.ConversionFailed()
+	}
 	switch {
 	case errors.As(err, new(*exec.ExitError)):
 		return nil, "", social.InvalidField("file", "the image is damaged, or needs too much time or memory to convert; send it as JPEG")
@@ -83,6 +86,20 @@ func (s *Processor) prepareHEIF(ctx context.Context, kind string, file io.Reader
 		return Picture{}, err
 	}
 	return s.Prepare(ctx, kind, bytes.NewReader(converted), side)
+}
+
+// sample is a small HEIC image.
+//
+//go:embed sample.heic
+var sample []byte
+
+// Probe fails unless the converter can convert a sound image.
+func (s *Processor) Probe(ctx context.Context) error {
+	_, err := s.prepareHEIF(ctx, HEIC, bytes.NewReader(sample), PreviewSide)
+	if social.KindOf(err) == social.Invalid {
+		return errors.New("the converter's process fails even on a sound image")
+	}
+	return err
 }
 
 // Decoder decodes HEIC or AVIF.

@@ -67,6 +67,9 @@ type Picture struct {
 
 // Processor prepares images. It is safe for concurrent use.
 type Processor struct {
+	// ConversionFailed, if set before the first use, is called when the converter's process has failed.
+	ConversionFailed func()
+
 	pixels int
 	memory int64
 	budget *semaphore.Weighted

@@ -1,11 +1,14 @@
 package recordings
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os/exec"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // rareCodecs are HEVC, Dolby Vision, ProRes, MPEG-4 part 2, H.263 and Motion JPEG, which phones and cameras record.
@@ -34,4 +37,17 @@ func command(ctx context.Context, ffmpeg, container, path string, maxPixels int,
 	}, output...)...)
 	cmd.Env = []string{} // the node's environment contains secrets
 	return cmd
+}
+
+// TryEncoder fails unless ffmpeg can encode a frame with H.264.
+func TryEncoder(ctx context.Context, ffmpeg string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, ffmpeg, "-v", "error", "-f", "rawvideo", "-pix_fmt", "gray", "-s", "16x16",
+		"-i", "pipe:0", "-c:v", "libx264", "-pix_fmt", "yuv420p", "-f", "null", "-")
+	cmd.Stdin, cmd.Env = bytes.NewReader(make([]byte, 16*16)), []string{} // the node's environment contains secrets
+	if said, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("ffmpeg: %w: %.200s", err, bytes.TrimSpace(said))
+	}
+	return nil
 }
