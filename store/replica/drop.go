@@ -117,7 +117,7 @@ func (s *Store) finishDrop(ctx context.Context, id store.Partition) error {
 		s.yield(ctx, began)
 	}
 	if s.stores(id) { // it is needed again by now
-		s.kickSync("")
+		s.kicks.all()
 	}
 	return nil
 }

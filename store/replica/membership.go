@@ -74,7 +74,7 @@ func (s *Store) runMembership() {
 // noticeRing starts an exchange of views if a peer's digest differs from this node's.
 func (s *Store) noticeRing(peer p2p.NodeID, digest uint64) {
 	if s.membership.Notice(peer, digest) {
-		s.kickSync(peer)
+		s.kicks.peer(peer)
 	}
 }
 

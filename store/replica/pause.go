@@ -57,7 +57,7 @@ func (s *Store) resume(pause time.Duration) {
 	}
 	if stale > 0 {
 		s.log.Warn("the process was paused; catching up before it serves again", "pause", pause.Round(time.Millisecond), "partitions", stale)
-		s.kickSync("")
+		s.kicks.all()
 	}
 }
 

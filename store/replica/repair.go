@@ -182,5 +182,5 @@ func (s *Store) Repair() {
 	for _, p := range s.partitions {
 		p.setSuspect(true)
 	}
-	s.kickSync("")
+	s.kicks.all()
 }

@@ -160,7 +160,7 @@ type Store struct {
 	acks          acks
 	senders       *senders
 	vectorQueries vectorQueries
-	kicks         chan kick
+	kicks         kickQueue
 	syncing       syncing
 	guard         guard
 	newerWarning  rate.Sometimes // limits warnings about peers that run a later build
@@ -195,7 +195,7 @@ func Open(cfg Config) (*Store, error) {
 		room: semaphore.NewWeighted(queueBytes), throttled: make(chan *delivery, 16),
 		acks: acks{}, senders: newSenders(),
 		newerWarning: rate.Sometimes{Interval: newerWarningInterval}, vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
-		kicks: make(chan kick, 64), watermarks: watermark.New(cfg.Now),
+		kicks: make(kickQueue, 64), watermarks: watermark.New(cfg.Now),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	if err := s.loadIdentity(); err != nil {

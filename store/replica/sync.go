@@ -31,13 +31,20 @@ type kick struct {
 	partitions []store.Partition
 }
 
-func (s *Store) kickSync(peer p2p.NodeID) { s.kick(kick{peer: peer}) }
+// kickQueue holds the kicks that runSync has not taken yet. Through it, the parts below antiEntropy ask for rounds.
+type kickQueue chan kick
 
-// kick queues a kick. It drops the kick if the queue is full, since rounds also happen
+// all requests a round with every peer.
+func (q kickQueue) all() { q.add(kick{}) }
+
+// peer requests a round with one peer.
+func (q kickQueue) peer(peer p2p.NodeID) { q.add(kick{peer: peer}) }
+
+// add queues a kick. It drops the kick if the queue is full, since rounds also happen
 // periodically.
-func (s *Store) kick(k kick) {
+func (q kickQueue) add(k kick) {
 	select {
-	case s.kicks <- k:
+	case q <- k:
 	default:
 	}
 }
@@ -64,7 +71,7 @@ func (s *Store) runWatch() {
 			isRelayed, is := s.links.Via(m.Node) != "", m.Node != s.cfg.Self && s.alive(m.Node)
 			if is && (!was || isRelayed && !wasRelayed) {
 				s.noteTopologyChange()
-				s.kickSync(m.Node)
+				s.kicks.peer(m.Node)
 			}
 			if was != is {
 				s.livenessChanges.Add(1)
@@ -262,7 +269,7 @@ func (s *Store) round(peer p2p.NodeID) error {
 		if err := s.membership.Exchange(s.ctx, peer); err != nil {
 			return err
 		}
-		s.kickSync(peer)
+		s.kicks.peer(peer)
 		return nil
 	}
 	if reply.Same {

@@ -157,7 +157,7 @@ func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsReque
 		}
 	}
 	if len(behind.partitions) > 0 {
-		s.kick(behind)
+		s.kicks.add(behind)
 	}
 	if request.Prepared && slices.ContainsFunc(request.Partitions, s.placement.Load().willOwn) {
 		reply.Unprepared = !s.membership.IsPrepared()
