@@ -72,11 +72,11 @@ func (s *Store) submit(ctx context.Context, w work) error {
 
 // spawn runs fn in a goroutine that Close waits for. It does nothing if the store is
 // closing.
-func (s *Store) spawn(fn func()) {
-	s.submitting.RLock()
-	defer s.submitting.RUnlock()
-	if s.ctx.Err() == nil { // the applier still runs, so Close still waits for s.done
-		s.done.Go(fn)
+func (b *base) spawn(fn func()) {
+	b.submitting.RLock()
+	defer b.submitting.RUnlock()
+	if b.ctx.Err() == nil { // the applier still runs, so Close still waits for b.done
+		b.done.Go(fn)
 	}
 }
 

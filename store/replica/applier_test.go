@@ -68,7 +68,7 @@ func TestSmallEditsOfLargeRowsAreApplied(t *testing.T) {
 func TestApplierYieldsOnlyWhileQueueGrows(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ brought, want int }{{0, 1}, {1, maxYields}, {largeGroup / 2, 2}} {
-		s, yields := &Store{queue: make(chan queued, queueLen)}, 0
+		s, yields := &Store{base: &base{}, queue: make(chan queued, queueLen)}, 0
 		s.cfg.Yield = func() {
 			yields++
 			for range c.brought {

@@ -17,8 +17,7 @@ import (
 
 // changeLog implements store.ChangeLog. The applier writes its entries in the commits of their rows.
 type changeLog struct {
-	engine store.Engine
-	keep   uint64 // Config.KeepChanges
+	*base
 
 	last     atomic.Uint64 // the newest change
 	trimmed  atomic.Uint64 // the newest change deleted since startup
@@ -226,7 +225,7 @@ func (l *changeLog) trim(b *store.Batch, consumer string, seq uint64) error {
 		}
 		// The newest entry is kept, since numbering continues from it after a restart. The scan
 		// begins where the last one ended, to skip the engine's tombstones of deleted entries.
-		passed = min(passed, l.last.Load()-1, l.ages.droppable(l.last.Load(), l.keep, time.Now()))
+		passed = min(passed, l.last.Load()-1, l.ages.droppable(l.last.Load(), l.cfg.KeepChanges, time.Now()))
 		return snapshot.Scan([]byte{spaceChanges}, changeKey(l.trimmed.Load()+1), false, func(key, _ []byte) bool {
 			if len(key) != 9 || binary.BigEndian.Uint64(key[1:]) > passed {
 				return false

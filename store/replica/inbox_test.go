@@ -34,7 +34,8 @@ func (t halfReachable) Send(ctx context.Context, to p2p.NodeID, _ string, messag
 func TestUnreachableCoordinatorDoesNotDelayOtherAcks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan []byte, 10)
-		s := &Store{links: relay.New(relay.Config{Transport: halfReachable{unreachable: "dark", sent: sent}}), log: slog.New(slog.DiscardHandler)}
+		links := relay.New(relay.Config{Transport: halfReachable{unreachable: "dark", sent: sent}})
+		s := &Store{base: &base{log: slog.New(slog.DiscardHandler)}, links: links}
 		s.acks, s.senders = acks{}, newSenders()
 		s.ctx, s.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {

@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"grapevine/p2p"
 	"grapevine/store/ring"
 )
@@ -15,7 +13,7 @@ import (
 func TestPeerWithNewerVersionIsNotBanned(t *testing.T) {
 	t.Parallel()
 	var logs strings.Builder
-	s := &Store{log: slog.New(slog.NewTextHandler(&logs, nil)), newerWarning: rate.Sometimes{Interval: newerWarningInterval}}
+	s := newStore(Config{Log: slog.New(slog.NewTextHandler(&logs, nil))})
 	b := batch{coordinator: "node-a", number: 7, deltas: []delta{someDelta()}}
 	later := b.append(nil)
 	later[0]++

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -123,13 +122,10 @@ func (noAttachments) HandedOver(*ring.Ring, bool) bool { return true }
 // Store is a node's part of the replicated store. It implements store.Rows, store.Prefetcher,
 // store.Follower and store.ChangeLog, and is safe for concurrent use.
 type Store struct {
-	cfg     Config
-	log     *slog.Logger
-	engine  store.Engine
-	links   *relay.Transport // all requests and messages go through it
-	clock   *hlc.Clock
-	started time.Time
-	metrics *metrics
+	*base
+
+	links *relay.Transport // all requests and messages go through it
+	clock *hlc.Clock
 
 	identity      identities
 	lastStop      orderlyStop
@@ -144,14 +140,9 @@ type Store struct {
 	watermarks *watermark.Watermarks
 	record     stream.Record // scratch memory of the applier
 
-	placement  atomic.Pointer[placement] // nil before this node has joined
-	partitions []*partition              // set before placement
-	known      chan struct{}             // closed when placement is set
-
 	queue         chan queued
 	room          *semaphore.Weighted
 	lackedSpace   atomic.Pointer[time.Time] // when a commit last failed with ErrNoSpace
-	submitting    sync.RWMutex              // read-locked while queueing; locked once, to refuse what is queued
 	keyFilter     keyFilter
 	indexProgress atomic.Pointer[indexProgress]
 	spare         *engineBatch // the previous engine batch, whose memory the next one reuses
@@ -176,28 +167,15 @@ type Store struct {
 	applied         broadcast     // dots were applied
 	covered         broadcast     // this node has caught up further with a peer
 	progress        signal        // some partitions have caught up
-	ringChanged     signal
-	rerouted        signal // the route to a peer has changed
+	rerouted        signal        // the route to a peer has changed
 
-	ctx    context.Context
-	cancel context.CancelFunc
-	done   sync.WaitGroup
 }
 
 // Open starts a Store on an engine. It registers its handlers with the transport and returns
 // immediately; Serving signals when the store accepts requests.
 func Open(cfg Config) (*Store, error) {
 	cfg.setDefaults()
-	s := &Store{
-		cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(),
-		changeLog: &changeLog{engine: cfg.Engine, keep: cfg.KeepChanges},
-		known:     make(chan struct{}), queue: make(chan queued, queueLen),
-		room: semaphore.NewWeighted(queueBytes), throttled: make(chan *delivery, 16),
-		acks: acks{}, senders: newSenders(),
-		newerWarning: rate.Sometimes{Interval: newerWarningInterval}, vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
-		kicks: make(kickQueue, 64), watermarks: watermark.New(cfg.Now),
-	}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s := newStore(cfg)
 	if err := s.loadIdentity(); err != nil {
 		return nil, err
 	}
@@ -231,6 +209,22 @@ func Open(cfg Config) (*Store, error) {
 		s.done.Go(run)
 	}
 	return s, nil
+}
+
+// newStore connects the parts, from the lowest up. It reads nothing and starts nothing.
+func newStore(cfg Config) *Store {
+	b, kicks := newBase(cfg), make(kickQueue, 64)
+	s := &Store{
+		base:         b,
+		changeLog:    &changeLog{base: b},
+		newerWarning: rate.Sometimes{Interval: newerWarningInterval},
+		throttled:    make(chan *delivery, 16), senders: newSenders(),
+		watermarks: watermark.New(cfg.Now),
+		queue:      make(chan queued, queueLen), room: semaphore.NewWeighted(queueBytes), acks: acks{},
+		kicks:         kicks,
+		vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
+	}
+	return s
 }
 
 func (c *Config) setDefaults() {
@@ -295,7 +289,7 @@ func (s *Store) Replica() causal.Replica { return s.identity.now().replica }
 
 // Serving returns a channel that is closed when the store knows the ring and accepts
 // requests.
-func (s *Store) Serving() <-chan struct{} { return s.known }
+func (b *base) Serving() <-chan struct{} { return b.known }
 
 func (s *Store) register() {
 	t := s.links
@@ -336,8 +330,8 @@ func (s *Store) afterJoin(h p2p.Handler) p2p.Handler {
 }
 
 // partitionOf returns the partition of a slot. It needs the ring.
-func (s *Store) partitionOf(slot store.Slot) store.Partition {
-	pl := s.placement.Load()
+func (b *base) partitionOf(slot store.Slot) store.Partition {
+	pl := b.placement.Load()
 	if pl == nil {
 		return 0
 	}
@@ -345,12 +339,12 @@ func (s *Store) partitionOf(slot store.Slot) store.Partition {
 }
 
 // stores reports whether the ring assigns a copy of a partition to this node.
-func (s *Store) stores(p store.Partition) bool { return s.placement.Load().hold[p] }
+func (b *base) stores(p store.Partition) bool { return b.placement.Load().hold[p] }
 
 // Ring returns the placement that follows from the ring view, or nil before this node has
 // joined.
-func (s *Store) Ring() *ring.Ring {
-	if pl := s.placement.Load(); pl != nil {
+func (b *base) Ring() *ring.Ring {
+	if pl := b.placement.Load(); pl != nil {
 		return pl.ring
 	}
 	return nil

@@ -11,7 +11,7 @@ func TestPacedWorkTakesHalfOfTheTimeOnlyWhileThereAreClients(t *testing.T) {
 	const workers, steps, step = 5, 10, 5 * time.Millisecond
 	for hasClients, want := range map[bool]time.Duration{true: 2*workers*steps*step + step, false: steps * step} {
 		synctest.Test(t, func(t *testing.T) {
-			s, began := &Store{started: time.Now().Add(-time.Hour)}, time.Now()
+			s, began := &Store{base: &base{started: time.Now().Add(-time.Hour)}}, time.Now()
 			if hasClients {
 				s.lastLocal.Store(int64(time.Hour))
 			}
