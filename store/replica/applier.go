@@ -271,7 +271,7 @@ func (s *Store) nextWork(eb *engineBatch) work {
 // commit makes the engine batch durable and then visible. It invalidates caches before it updates
 // the vectors, so that a reader that sees a dot cannot get a cached value from before that write.
 func (s *Store) commit(eb *engineBatch) error {
-	if err := eb.finish(s.Last()); err != nil || len(eb.out.Ops) == 0 {
+	if err := eb.finish(s.changes.Last()); err != nil || len(eb.out.Ops) == 0 {
 		return err
 	}
 	// A commit must not be cancelled halfway, since it must be known whether its dots were used.
@@ -285,9 +285,9 @@ func (s *Store) commit(eb *engineBatch) error {
 	s.settleEngineBatch(eb)
 	if n := len(eb.changes); n > 0 {
 		s.metrics.applied.Add(float64(n))
-		s.changeLog.committed(eb.changes)
+		s.changes.committed(eb.changes)
 		s.watermarks.Logged() // before fan-out is woken
-		s.appended.notify(eb.changes)
+		s.changes.appended.notify(eb.changes)
 		s.applied.broadcast()
 	}
 	return nil

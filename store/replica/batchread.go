@@ -47,8 +47,10 @@ type batchRead[Q, A any] struct {
 	asRead func(Q) store.Read
 	answer func(rowcache.Answer) A
 	check  func(Q, A) transact.Check
-	local  func(*Store, []Q) ([]A, error)                                                // reads this node's rows
-	at     func(*Store, context.Context, store.Partition, wire.Demand, []Q) ([]A, error) // reads one partition, trying each owner in turn
+	// local reads this node's rows.
+	local func(*localCopies, []Q) ([]A, error)
+	// at reads one partition, trying each owner in turn.
+	at func(*Store, context.Context, store.Partition, wire.Demand, []Q) ([]A, error)
 	// lookup reads any number of partitions from a peer that serves them all. It may be nil.
 	lookup func(*Store, context.Context, p2p.NodeID, lookup, []Q) ([]A, error)
 }
@@ -56,28 +58,28 @@ type batchRead[Q, A any] struct {
 func (s *Store) gets() batchRead[store.Key, crdt.Row] {
 	return batchRead[store.Key, crdt.Row]{
 		s: s, op: OpRead, asRead: store.RowRead, answer: func(a rowcache.Answer) crdt.Row { return a.Row },
-		check: transact.RowCheck, local: (*Store).getLocal, at: (*Store).getAt, lookup: (*Store).lookupRows,
+		check: transact.RowCheck, local: (*localCopies).getLocal, at: (*Store).getAt, lookup: (*Store).lookupRows,
 	}
 }
 
 func (s *Store) counts() batchRead[store.Range, int] {
 	return batchRead[store.Range, int]{
 		s: s, op: OpScan, asRead: store.CountRead, answer: func(a rowcache.Answer) int { return a.Count },
-		check: transact.CountCheck, local: (*Store).countLocal, at: (*Store).countAt, lookup: (*Store).lookupCounts,
+		check: transact.CountCheck, local: (*localCopies).countLocal, at: (*Store).countAt, lookup: (*Store).lookupCounts,
 	}
 }
 
 func (s *Store) scans() batchRead[store.Range, []store.Entry] {
 	return batchRead[store.Range, []store.Entry]{
 		s: s, op: OpScan, asRead: store.RangeRead, answer: func(a rowcache.Answer) []store.Entry { return a.Entries },
-		check: transact.RangeCheck, local: (*Store).scanManyLocal, at: (*Store).scanManyAt,
+		check: transact.RangeCheck, local: (*localCopies).scanManyLocal, at: (*Store).scanManyAt,
 	}
 }
 
-func (s *Store) scanManyLocal(rs []store.Range) (found [][]store.Entry, err error) {
+func (lc *localCopies) scanManyLocal(rs []store.Range) (found [][]store.Entry, err error) {
 	found = make([][]store.Entry, len(rs))
 	for i := 0; i < len(rs) && err == nil; i++ {
-		found[i], err = s.scanLocal(rs[i])
+		found[i], err = lc.scanLocal(rs[i])
 	}
 	return found, err
 }
@@ -222,7 +224,7 @@ func (m batchRead[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err
 			return m.s.subscriber.FillLocal(streamHost{m.s}, reads)
 		})
 	} else {
-		as, err = m.local(m.s, qs)
+		as, err = m.local(m.s.localCopies, qs)
 	}
 	return as, err != nil || !slices.ContainsFunc(qs, stale), err
 }

@@ -101,7 +101,7 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 	// Reads that the source does not answer are not prefetched; the later read fetches them.
 	_, _ = batchRead[store.Read, struct{}]{
 		s: s, op: OpScan, asRead: func(r store.Read) store.Read { return r }, answer: func(rowcache.Answer) (none struct{}) { return },
-		local: func(*Store, []store.Read) ([]struct{}, error) { return nil, nil },
+		local: func(*localCopies, []store.Read) ([]struct{}, error) { return nil, nil },
 		at: func(*Store, context.Context, store.Partition, wire.Demand, []store.Read) ([]struct{}, error) {
 			return nil, nil
 		},

@@ -127,9 +127,9 @@ func (w *completeWork) add(eb *engineBatch) error {
 
 // allCaughtUp reports whether this node has caught up with every partition that it
 // stores, except the lost ones.
-func (s *Store) allCaughtUp() bool {
-	place := s.placement.Load()
-	for i, p := range s.partitions {
+func (lc *localCopies) allCaughtUp() bool {
+	place := lc.placement.Load()
+	for i, p := range lc.partitions {
 		if place.hold[i] && !p.ready() && !p.lost.Load() {
 			return false
 		}
@@ -138,11 +138,11 @@ func (s *Store) allCaughtUp() bool {
 }
 
 // Lags reports whether this node owns a partition but has not caught up with it.
-func (s *Store) Lags(p store.Partition) bool {
-	s.checkPause()
-	place := s.placement.Load()
-	return place != nil && place.own[p] && !s.partitions[p].ready()
+func (lc *localCopies) Lags(p store.Partition) bool {
+	lc.checkPause()
+	place := lc.placement.Load()
+	return place != nil && place.own[p] && !lc.partitions[p].ready()
 }
 
 // Generation returns a number that changes whenever this node's copy of a partition falls behind.
-func (s *Store) Generation(p store.Partition) int { return s.partitions[p].currentGeneration() }
+func (lc *localCopies) Generation(p store.Partition) int { return lc.partitions[p].currentGeneration() }

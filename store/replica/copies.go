@@ -14,21 +14,21 @@ import (
 )
 
 // Copy implements store.Copies.
-func (s *Store) Copy(p store.Partition) (applied *causal.Vector, number int, ok bool) {
-	if int(p) >= len(s.partitions) || !s.serves(p) {
+func (lc *localCopies) Copy(p store.Partition) (applied *causal.Vector, number int, ok bool) {
+	if int(p) >= len(lc.partitions) || !lc.serves(p) {
 		return nil, 0, false
 	}
-	return s.partitions[p].copy()
+	return lc.partitions[p].copy()
 }
 
 // View implements store.Copies.
-func (s *Store) View(ctx context.Context, fn func(store.View) error) error {
-	if s.placement.Load() == nil {
+func (lc *localCopies) View(ctx context.Context, fn func(store.View) error) error {
+	if lc.placement.Load() == nil {
 		return store.ErrUnavailable
 	}
-	newest, hasIndexes := uint64(0), s.HasIndexes()
-	err := s.engine.View(func(snapshot store.Snapshot) error {
-		l := snapshotReader{s, snapshot, hasIndexes}
+	newest, hasIndexes := uint64(0), lc.HasIndexes()
+	err := lc.engine.View(func(snapshot store.Snapshot) error {
+		l := snapshotReader{lc, snapshot, hasIndexes}
 		err := l.ChangesBack(func(c store.Change) bool {
 			newest = c.Seq
 			return false
@@ -39,16 +39,16 @@ func (s *Store) View(ctx context.Context, fn func(store.View) error) error {
 		return fn(localView{l})
 	})
 	// A commit reaches the engine slightly before the vectors are updated.
-	for err == nil && s.Last() < newest {
-		applied := s.applied.wait()
-		if s.Last() >= newest {
+	for err == nil && lc.changes.Last() < newest {
+		applied := lc.applied.wait()
+		if lc.changes.Last() >= newest {
 			break
 		}
 		select {
 		case <-applied:
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-s.ctx.Done():
+		case <-lc.ctx.Done():
 			return store.ErrEngineClosed
 		}
 	}
@@ -88,7 +88,7 @@ func (s *Store) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Part
 
 // snapshotReader reads one snapshot, for this node or for a peer.
 type snapshotReader struct {
-	s          *Store
+	copies     *localCopies
 	snapshot   store.Snapshot
 	hasIndexes bool // before the snapshot was taken
 }
@@ -126,7 +126,7 @@ func (l snapshotReader) Rows(p store.Partition, after store.Key, families func(s
 	for more := true; more; {
 		more = false
 		skipped := 0
-		err := l.s.scanPartition(l.snapshot, p, from, func(key, value []byte) (bool, error) {
+		err := l.copies.scanPartition(l.snapshot, p, from, func(key, value []byte) (bool, error) {
 			if f := store.Family(key[3]); !families(f) {
 				if skipped++; skipped < maxSkipped {
 					return true, nil

@@ -59,9 +59,9 @@ func (s *Store) asHint(ctx context.Context, p store.Partition, w store.Write, si
 }
 
 // hintBytes returns the size of the hints stored here.
-func (s *Store) hintBytes() (bytes int64) {
-	for i, p := range s.partitions {
-		if !s.stores(store.Partition(i)) {
+func (lc *localCopies) hintBytes() (bytes int64) {
+	for i, p := range lc.partitions {
+		if !lc.stores(store.Partition(i)) {
 			bytes += p.record().hinted
 		}
 	}

@@ -41,8 +41,8 @@ func (p *indexProgress) covers(k store.Key) bool {
 
 // indexStamp is how the stored progress begins if it is valid: for these rules, and as of the newest change. A
 // release without indexes leaves the progress behind when it writes.
-func (s *Store) indexStamp(b []byte, change uint64) []byte {
-	return binary.BigEndian.AppendUint64(append(b, s.cfg.Indexes.Version), change)
+func (lc *localCopies) indexStamp(b []byte, change uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(b, lc.cfg.Indexes.Version), change)
 }
 
 func (eb *engineBatch) putIndexProgress(change uint64) {
@@ -50,11 +50,11 @@ func (eb *engineBatch) putIndexProgress(change uint64) {
 	eb.out.Put(metaKey(metaDerived), eb.keep(append(append(eb.s.indexStamp(eb.bytes, change), p.phase), p.after...)))
 }
 
-func (s *Store) loadIndexProgress(snapshot store.Snapshot) error {
+func (lc *localCopies) loadIndexProgress(snapshot store.Snapshot) error {
 	stored, _, err := snapshot.Get(metaKey(metaDerived))
 	p := &indexProgress{phase: indexesBuilt}
-	defer s.indexProgress.Store(p)
-	if rest, valid := bytes.CutPrefix(stored, s.indexStamp(nil, s.Last())); valid && len(rest) > 0 {
+	defer lc.indexProgress.Store(p)
+	if rest, valid := bytes.CutPrefix(stored, lc.indexStamp(nil, lc.changes.Last())); valid && len(rest) > 0 {
 		p.phase, p.after = rest[0], rest[1:]
 		return nil
 	}
@@ -128,15 +128,15 @@ func (eb *engineBatch) deriveStored(after []byte) (reached []byte, failed error)
 }
 
 // CheckIndexes compares this node's indexes, if they are complete, with what its rows give. It needs memory for all rows.
-func (s *Store) CheckIndexes() error {
-	if !s.HasIndexes() || s.placement.Load() == nil {
+func (lc *localCopies) CheckIndexes() error {
+	if !lc.HasIndexes() || lc.placement.Load() == nil {
 		return nil
 	}
 	rows, dropping := map[byte]map[store.Key]crdt.Row{spaceData: {}, spaceDerived: {}}, map[store.Partition]bool{}
-	err := s.engine.View(func(snapshot store.Snapshot) error {
+	err := lc.engine.View(func(snapshot store.Snapshot) error {
 		collect := func(key, value []byte) error {
 			e, err := readEntry(key, value)
-			if !dropping[s.partitionOf(e.Key.Slot)] {
+			if !dropping[lc.partitionOf(e.Key.Slot)] {
 				rows[key[0]][e.Key] = e.Row
 			}
 			return err
@@ -148,7 +148,7 @@ func (s *Store) CheckIndexes() error {
 			return err
 		}), scanAll(snapshot, spaceData, collect), scanAll(snapshot, spaceDerived, collect))
 	})
-	for _, want := range s.cfg.Indexes.Rows(rows[spaceData]) {
+	for _, want := range lc.cfg.Indexes.Rows(rows[spaceData]) {
 		if got := rows[spaceDerived][want.Key]; err == nil && !bytes.Equal(got.Append(nil), want.Row.Append(nil)) {
 			return fmt.Errorf("replica: the index row %s is missing, or has %v instead of %v", want.Key, index.CountsOf(got), index.CountsOf(want.Row))
 		}

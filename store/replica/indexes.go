@@ -12,13 +12,13 @@ import (
 )
 
 // UsesIndexes implements store.Rows.
-func (s *Store) UsesIndexes() bool { return s.HasIndexes() && s.cfg.AllHaveIndexes() }
+func (lc *localCopies) UsesIndexes() bool { return lc.HasIndexes() && lc.cfg.AllHaveIndexes() }
 
 // HasIndexes reports whether this node's indexes are complete.
-func (s *Store) HasIndexes() bool { return s.indexProgress.Load().phase == indexesBuilt }
+func (lc *localCopies) HasIndexes() bool { return lc.indexProgress.Load().phase == indexesBuilt }
 
 // lacks reports whether a family is an index that this node cannot serve to its peers yet.
-func (s *Store) lacks(f store.Family) bool { return f.IsIndex() && !s.HasIndexes() }
+func (lc *localCopies) lacks(f store.Family) bool { return f.IsIndex() && !lc.HasIndexes() }
 
 // computes reports whether any of the queries must be answered from the sources of its index.
 func (m batchRead[Q, A]) computes(qs []Q) bool {
@@ -122,6 +122,6 @@ func (v localView) Scan(r store.Range) ([]store.Entry, error) {
 	if !r.Family.IsIndex() || v.hasIndexes {
 		return v.snapshotReader.Scan(r)
 	}
-	found, err := v.s.cfg.Indexes.Compute([]store.Read{store.RangeRead(r)}, v.s.scanManyLocal, v.Count)
+	found, err := v.copies.cfg.Indexes.Compute([]store.Read{store.RangeRead(r)}, v.copies.scanManyLocal, v.Count)
 	return slices.Concat(found...), err
 }

@@ -61,7 +61,7 @@ func (s *Store) handleProgress(_ context.Context, _ p2p.NodeID, id store.Partiti
 // unfinished returns the changes of a partition that some stage has yet to process, with the keys that
 // concern it. all is false if there are too many.
 func (s *Store) unfinished(snapshot store.Snapshot, id store.Partition) (changes []store.Change, all bool, err error) {
-	stages, cursors, from := s.cfg.Stages, make([]uint64, len(s.cfg.Stages)), s.Last()
+	stages, cursors, from := s.cfg.Stages, make([]uint64, len(s.cfg.Stages)), s.changes.Last()
 	for i, stage := range stages {
 		if cursors[i], err = readCursor(snapshot, stage.Consumer); err != nil {
 			return nil, false, err
@@ -69,7 +69,7 @@ func (s *Store) unfinished(snapshot store.Snapshot, id store.Partition) (changes
 		from = min(from, cursors[i])
 	}
 	size, searched := 0, 0
-	err = snapshotReader{s: s, snapshot: snapshot}.Changes(from, func(c store.Change) bool {
+	err = snapshotReader{copies: s.localCopies, snapshot: snapshot}.Changes(from, func(c store.Change) bool {
 		if searched += len(c.Keys); c.Partition != id {
 			return searched <= maxSearched
 		}

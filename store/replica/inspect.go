@@ -30,18 +30,18 @@ func (s *Store) Totals() Totals { return inspect.Sum(inspectHost{s}) }
 // so the rows reflect at least those writes. An absent row is the zero Row. Held returns
 // store.ErrUnavailable before this node has joined, and another error if a key belongs to another
 // partition.
-func (s *Store) Held(p store.Partition, keys []store.Key) ([]crdt.Row, *causal.Vector, error) {
-	place := s.placement.Load()
-	if place == nil || int(p) >= len(s.partitions) {
+func (lc *localCopies) Held(p store.Partition, keys []store.Key) ([]crdt.Row, *causal.Vector, error) {
+	place := lc.placement.Load()
+	if place == nil || int(p) >= len(lc.partitions) {
 		return nil, nil, store.ErrUnavailable
 	}
 	for _, k := range keys {
-		if s.partitionOf(k.Slot) != p {
+		if lc.partitionOf(k.Slot) != p {
 			return nil, nil, fmt.Errorf("replica: key %s is not in partition %d", k, p)
 		}
 	}
-	seen := s.partitions[p].snapshot()
-	rows, err := s.getLocal(keys)
+	seen := lc.partitions[p].snapshot()
+	rows, err := lc.getLocal(keys)
 	return rows, seen, err
 }
 

@@ -35,9 +35,9 @@ func withLease(ctx context.Context, write func(until time.Time, length time.Dura
 const resumeTime = 200 * time.Millisecond
 
 // AwaitResumed waits briefly if the process has just been paused.
-func (s *Store) AwaitResumed(ctx context.Context) {
-	s.checkPause()
-	if wait := time.Duration(s.heartbeat.resumed.Load()) - time.Since(s.started); wait > 0 {
+func (lc *localCopies) AwaitResumed(ctx context.Context) {
+	lc.checkPause()
+	if wait := time.Duration(lc.heartbeat.resumed.Load()) - time.Since(lc.started); wait > 0 {
 		sleep(ctx, wait)
 	}
 }

@@ -17,10 +17,10 @@ import (
 // reindex indexes the families that no earlier build has indexed on this disk, before anything is
 // served. It reads all keys once, when a build that indexes more families starts for the first
 // time. If the disk is full, it is retried at the next start.
-func (s *Store) reindex() error {
-	indexed := s.indexedFamilies()
+func (lc *localCopies) reindex() error {
+	indexed := lc.indexedFamilies()
 	var known []byte
-	err := s.engine.View(func(snapshot store.Snapshot) (err error) {
+	err := lc.engine.View(func(snapshot store.Snapshot) (err error) {
 		known, _, err = snapshot.Get(metaKey(metaIndexed))
 		return err
 	})
@@ -29,16 +29,16 @@ func (s *Store) reindex() error {
 	}
 	for from := []byte(nil); ; {
 		var b store.Batch
-		if from, err = s.unindexed(&b, from, known); err != nil {
+		if from, err = lc.unindexed(&b, from, known); err != nil {
 			return wrapped("indexing", err)
 		}
 		if from == nil {
 			b.Put(metaKey(metaIndexed), indexed)
 			b.Delete(metaKey(metaDerived)) // another release has run, and may have dropped partitions without logging a change
 		}
-		err := s.engine.Commit(s.ctx, &b)
+		err := lc.engine.Commit(lc.ctx, &b)
 		if errors.Is(err, store.ErrNoSpace) {
-			s.log.Warn("not enough disk space to index rows from earlier versions; indexing resumes at the next start")
+			lc.log.Warn("not enough disk space to index rows from earlier versions; indexing resumes at the next start")
 			return nil
 		}
 		if err != nil || from == nil {
@@ -49,17 +49,17 @@ func (s *Store) reindex() error {
 
 // unindexed adds as many index entries as fit to a batch, starting with the row at from. It returns
 // the key to continue with, or nil at the end. known is the value of metaIndexed.
-func (s *Store) unindexed(b *store.Batch, from, known []byte) (next []byte, err error) {
+func (lc *localCopies) unindexed(b *store.Batch, from, known []byte) (next []byte, err error) {
 	var bad error
-	err = s.engine.View(func(snapshot store.Snapshot) error {
+	err = lc.engine.View(func(snapshot store.Snapshot) error {
 		return snapshot.Scan([]byte{spaceData}, from, false, func(key, value []byte) bool {
 			if b.Size() > maxCommit/2 {
 				next = bytes.Clone(key)
 				return false
 			}
 			var k store.Key
-			if k, bad = parseDataKey(key); bad == nil && s.cfg.Indexed(k.Family) {
-				bad = s.indexStored(b, k, value, known)
+			if k, bad = parseDataKey(key); bad == nil && lc.cfg.Indexed(k.Family) {
+				bad = lc.indexStored(b, k, value, known)
 			}
 			return bad == nil
 		})
@@ -68,7 +68,7 @@ func (s *Store) unindexed(b *store.Batch, from, known []byte) (next []byte, err 
 }
 
 // indexStored adds a stored row to the indexes that are not known to be complete.
-func (s *Store) indexStored(b *store.Batch, k store.Key, value, known []byte) error {
+func (lc *localCopies) indexStored(b *store.Batch, k store.Key, value, known []byte) error {
 	row, _, err := crdt.ConsumeRow(value)
 	if err != nil || !row.Exists() {
 		return err
@@ -78,21 +78,21 @@ func (s *Store) indexStored(b *store.Batch, k store.Key, value, known []byte) er
 	if newFamily {
 		b.Put(indexKey(k.Family, k.Sort), slot)
 	}
-	if s.cfg.Public != nil && (newFamily || bytes.IndexByte(known, publicIndexed) < 0) && s.cfg.Public(k.Family, row) {
+	if lc.cfg.Public != nil && (newFamily || bytes.IndexByte(known, publicIndexed) < 0) && lc.cfg.Public(k.Family, row) {
 		b.Put(publicKey(k.Family, k.Sort), slot)
 	}
 	return nil
 }
 
 // indexedFamilies returns the value of metaIndexed once this build's indexes are complete.
-func (s *Store) indexedFamilies() []byte {
+func (lc *localCopies) indexedFamilies() []byte {
 	families := []byte{}
 	for f := range math.MaxUint8 + 1 {
-		if s.cfg.Indexed(store.Family(f)) {
+		if lc.cfg.Indexed(store.Family(f)) {
 			families = append(families, byte(f))
 		}
 	}
-	if s.cfg.Public != nil {
+	if lc.cfg.Public != nil {
 		families = append(families, publicIndexed)
 	}
 	return families

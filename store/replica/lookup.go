@@ -102,9 +102,9 @@ func (l lookup) queries() (ks []store.Key, rs []store.Range, err error) {
 }
 
 // encodedRows returns rows as they are stored.
-func (s *Store) encodedRows(ks []store.Key) (rows []byte, err error) {
+func (lc *localCopies) encodedRows(ks []store.Key) (rows []byte, err error) {
 	room := make([]byte, 0, 64)
-	err = s.engine.View(func(snapshot store.Snapshot) error {
+	err = lc.engine.View(func(snapshot store.Snapshot) error {
 		for _, k := range ks {
 			row, stored, err := snapshot.Get(append(dataPrefix(room, k.Slot, k.Family), k.Sort...))
 			switch {

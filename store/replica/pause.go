@@ -26,51 +26,52 @@ type heartbeat struct {
 // checkPause makes this node catch up before it serves again if the process was stopped for a while: by a
 // signal, a debugger, swapping or the hypervisor. Every read calls it, because the requests that have queued
 // up meanwhile run before any timer.
-func (s *Store) checkPause() {
-	now, last := int64(time.Since(s.started)), s.heartbeat.last.Load()
+func (lc *localCopies) checkPause() {
+	now, last := int64(time.Since(lc.started)), lc.heartbeat.last.Load()
 	switch gap := time.Duration(now - last); {
 	case gap > longPause:
-		s.heartbeat.resuming.Lock() // other reads wait here
-		defer s.heartbeat.resuming.Unlock()
-		if time.Duration(now-s.heartbeat.last.Load()) > longPause {
-			s.resume(gap)
-			s.heartbeat.last.Store(now)
+		lc.heartbeat.resuming.Lock() // other reads wait here
+		defer lc.heartbeat.resuming.Unlock()
+		if time.Duration(now-lc.heartbeat.last.Load()) > longPause {
+			lc.resume(gap)
+			lc.heartbeat.last.Store(now)
 		}
 	case gap > heartbeatInterval: // on a busy node the timer may be late
-		s.heartbeat.last.CompareAndSwap(last, now)
+		lc.heartbeat.last.CompareAndSwap(last, now)
 	}
 }
 
 // resume stops reads from all copies that other owners may have changed during a pause.
-func (s *Store) resume(pause time.Duration) {
-	s.heartbeat.resumed.Store(int64(time.Since(s.started) + resumeTime))
-	place := s.placement.Load()
+func (lc *localCopies) resume(pause time.Duration) {
+	lc.heartbeat.resumed.Store(int64(time.Since(lc.started) + resumeTime))
+	place := lc.placement.Load()
 	if place == nil {
 		return
 	}
 	stale := 0
-	for i, p := range s.partitions {
+	for i, p := range lc.partitions {
 		if place.hold[i] && len(place.sets[i].owners) > 0 {
 			stale += one(p.ready())
 			p.fallBehind()
 		}
 	}
 	if stale > 0 {
-		s.log.Warn("the process was paused; catching up before it serves again", "pause", pause.Round(time.Millisecond), "partitions", stale)
-		s.kicks.all()
+		lc.log.Warn("the process was paused; catching up before it serves again",
+			"pause", pause.Round(time.Millisecond), "partitions", stale)
+		lc.kicks.all()
 	}
 }
 
 // runHeartbeat keeps an idle node from looking paused. It also notices that the machine was suspended, for
 // which the monotonic clock stops while the wall clock does not.
-func (s *Store) runHeartbeat() {
-	for last := time.Now(); sleep(s.ctx, hlc.UntilNext(time.Now(), heartbeatInterval)); {
+func (lc *localCopies) runHeartbeat() {
+	for last := time.Now(); sleep(lc.ctx, hlc.UntilNext(time.Now(), heartbeatInterval)); {
 		now := time.Now()
 		if suspended := now.Round(0).Sub(last.Round(0)) - now.Sub(last); suspended > longPause {
-			s.resume(suspended)
+			lc.resume(suspended)
 		}
-		s.checkPause()
-		s.heartbeat.last.Store(int64(now.Sub(s.started)))
+		lc.checkPause()
+		lc.heartbeat.last.Store(int64(now.Sub(lc.started)))
 		last = now
 	}
 }

@@ -21,10 +21,10 @@ import (
 const sessionWait = 250 * time.Millisecond
 
 // serves reports whether this node may answer reads of a partition.
-func (s *Store) serves(p store.Partition) bool {
-	s.checkPause()
-	place := s.placement.Load()
-	return place != nil && place.own[p] && (s.partitions[p].ready() || fault.ServeBeforeCaughtUp.IsOn())
+func (lc *localCopies) serves(p store.Partition) bool {
+	lc.checkPause()
+	place := lc.placement.Load()
+	return place != nil && place.own[p] && (lc.partitions[p].ready() || fault.ServeBeforeCaughtUp.IsOn())
 }
 
 // awaitDemand waits until this node meets the requirements of a read, or returns why it cannot.
@@ -139,9 +139,9 @@ func (s *Store) awaitSession(ctx context.Context, p store.Partition, needs *caus
 	}
 }
 
-func (s *Store) getLocal(ks []store.Key) ([]crdt.Row, error) {
+func (lc *localCopies) getLocal(ks []store.Key) ([]crdt.Row, error) {
 	rows, room := make([]crdt.Row, len(ks)), make([]byte, 0, 64)
-	err := s.engine.View(func(snapshot store.Snapshot) error {
+	err := lc.engine.View(func(snapshot store.Snapshot) error {
 		for i, k := range ks {
 			var err error
 			if rows[i], _, err = readRowIn(room, snapshot, k); err != nil {
@@ -153,8 +153,8 @@ func (s *Store) getLocal(ks []store.Key) ([]crdt.Row, error) {
 	return rows, err
 }
 
-func (s *Store) scanLocal(r store.Range) (out []store.Entry, err error) {
-	err = s.engine.View(func(snapshot store.Snapshot) (err error) {
+func (lc *localCopies) scanLocal(r store.Range) (out []store.Entry, err error) {
+	err = lc.engine.View(func(snapshot store.Snapshot) (err error) {
 		out, err = scanRange(snapshot, r)
 		return err
 	})
@@ -188,9 +188,9 @@ func scanRange(snapshot store.Snapshot, r store.Range) (out []store.Entry, err e
 }
 
 // countLocal returns the number of rows that scanLocal would return for each range.
-func (s *Store) countLocal(rs []store.Range) ([]int, error) {
+func (lc *localCopies) countLocal(rs []store.Range) ([]int, error) {
 	counts := make([]int, len(rs))
-	err := s.engine.View(func(snapshot store.Snapshot) (err error) {
+	err := lc.engine.View(func(snapshot store.Snapshot) (err error) {
 		for i, r := range rs {
 			if counts[i], err = countRange(snapshot, r); err != nil {
 				break
@@ -241,16 +241,16 @@ func withoutValues(row crdt.Row) crdt.Row {
 }
 
 // scanIndexLocal reads this node's index for some partitions, which it must serve.
-func (s *Store) scanIndexLocal(r store.IndexRange, wanted []bool) ([]store.Entry, error) {
-	out, err := s.scanIndexHeld(r, func(slot store.Slot) bool { return wanted[s.partitionOf(slot)] })
-	if err == nil && !s.servesAll(wanted) {
+func (lc *localCopies) scanIndexLocal(r store.IndexRange, wanted []bool) ([]store.Entry, error) {
+	out, err := lc.scanIndexHeld(r, func(slot store.Slot) bool { return wanted[lc.partitionOf(slot)] })
+	if err == nil && !lc.servesAll(wanted) {
 		err = wire.ErrNotServing // as in readHere
 	}
 	return out, err
 }
 
 // scanIndexHeld reads this node's index for some slots.
-func (s *Store) scanIndexHeld(r store.IndexRange, wanted func(store.Slot) bool) ([]store.Entry, error) {
+func (lc *localCopies) scanIndexHeld(r store.IndexRange, wanted func(store.Slot) bool) ([]store.Entry, error) {
 	var out []store.Entry
 	keyOf := indexKey
 	if r.Public {
@@ -261,7 +261,7 @@ func (s *Store) scanIndexHeld(r store.IndexRange, wanted func(store.Slot) bool) 
 	if r.After != "" {
 		after = keyOf(r.Family, r.After)
 	}
-	err := s.engine.View(func(snapshot store.Snapshot) error {
+	err := lc.engine.View(func(snapshot store.Snapshot) error {
 		var failed error
 		err := snapshot.Scan(prefix, after, r.Reverse, func(key, value []byte) bool {
 			if len(value) != 2 || bytes.Equal(key, after) {

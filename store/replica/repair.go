@@ -150,14 +150,14 @@ func (s *Store) takeRows(ctx context.Context, peer p2p.NodeID, id store.Partitio
 
 // Digest reads a partition's rows as stored here and returns their number and a hash,
 // which is equal if and only if all keys and values are.
-func (s *Store) Digest(p store.Partition) (digest uint64, rows int, err error) {
-	pl := s.placement.Load()
+func (lc *localCopies) Digest(p store.Partition) (digest uint64, rows int, err error) {
+	pl := lc.placement.Load()
 	if pl == nil {
 		return 0, 0, store.ErrUnavailable
 	}
 	first, last := pl.ring.Slots(p)
 	h := xxh3.New()
-	err = s.engine.View(func(snapshot store.Snapshot) error {
+	err = lc.engine.View(func(snapshot store.Snapshot) error {
 		from := dataPrefix(nil, first, 0)
 		return snapshot.Scan([]byte{spaceData}, from, false, func(key, value []byte) bool {
 			if store.Slot(binary.BigEndian.Uint16(key[1:])) > last {

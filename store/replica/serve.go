@@ -168,9 +168,9 @@ func (s *Store) awaitDemands(ctx context.Context, needs []wire.PartitionDemand) 
 }
 
 // servesAll reports whether this node may answer reads of all wanted partitions.
-func (s *Store) servesAll(wanted []bool) bool {
+func (lc *localCopies) servesAll(wanted []bool) bool {
 	for i, w := range wanted {
-		if w && !s.serves(store.Partition(i)) {
+		if w && !lc.serves(store.Partition(i)) {
 			return false
 		}
 	}

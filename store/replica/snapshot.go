@@ -76,8 +76,10 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 }
 
 // scanPartition calls visit for the stored rows of a partition after a key, in order.
-func (s *Store) scanPartition(snapshot store.Snapshot, p store.Partition, after []byte, visit func(key, value []byte) (bool, error)) error {
-	first, last := s.placement.Load().ring.Slots(p)
+func (lc *localCopies) scanPartition(
+	snapshot store.Snapshot, p store.Partition, after []byte, visit func(key, value []byte) (bool, error),
+) error {
+	first, last := lc.placement.Load().ring.Slots(p)
 	from := dataPrefix(nil, first, 0)
 	if len(after) > 0 {
 		from = after

@@ -123,6 +123,7 @@ func (noAttachments) HandedOver(*ring.Ring, bool) bool { return true }
 // store.Follower and store.ChangeLog, and is safe for concurrent use.
 type Store struct {
 	*base
+	*localCopies
 
 	links *relay.Transport // all requests and messages go through it
 	clock *hlc.Clock
@@ -144,7 +145,6 @@ type Store struct {
 	room          *semaphore.Weighted
 	lackedSpace   atomic.Pointer[time.Time] // when a commit last failed with ErrNoSpace
 	keyFilter     keyFilter
-	indexProgress atomic.Pointer[indexProgress]
 	spare         *engineBatch // the previous engine batch, whose memory the next one reuses
 	outbox        *outbox
 	throttled     chan *delivery
@@ -156,7 +156,6 @@ type Store struct {
 	guard         guard
 	newerWarning  rate.Sometimes // limits warnings about peers that run a later build
 	refusals      refusals
-	heartbeat     heartbeat
 	outages       outages
 	pauses        pauses
 
@@ -164,7 +163,6 @@ type Store struct {
 	peerLost        atomic.Int64  // time from the start to when a member last became unreachable
 	livenessChanges atomic.Uint64 // how often a member has become reachable or unreachable
 	lastLocal       atomic.Int64  // time from the start to the last client write coordinated here
-	applied         broadcast     // dots were applied
 	covered         broadcast     // this node has caught up further with a peer
 	progress        signal        // some partitions have caught up
 	rerouted        signal        // the route to a peer has changed
@@ -179,10 +177,10 @@ func Open(cfg Config) (*Store, error) {
 	if err := s.loadIdentity(); err != nil {
 		return nil, err
 	}
-	if err := s.reindex(); err != nil {
+	if err := s.localCopies.reindex(); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(s.changeLog.load(), s.engine.View(s.loadIndexProgress)); err != nil {
+	if err := cmp.Or(s.changeLog.load(), s.engine.View(s.localCopies.loadIndexProgress)); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
 	if err := s.openStream(); err != nil {
@@ -205,10 +203,23 @@ func Open(cfg Config) (*Store, error) {
 		_ = s.Close() // keep the first error
 		return nil, fmt.Errorf("replica: %w", err)
 	}
-	for _, run := range []func(){s.runApplier, s.runThrottled, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runMaintenance, s.runHeartbeat, s.runWatermarks, s.runIndexBuild} {
-		s.done.Go(run)
-	}
+	s.start()
 	return s, nil
+}
+
+// start starts the goroutines that run until Close.
+func (s *Store) start() {
+	s.done.Go(s.runApplier)
+	s.done.Go(s.runThrottled)
+	s.done.Go(s.runPusher)
+	s.done.Go(s.runWatch)
+	s.done.Go(s.runSync)
+	s.done.Go(s.runMembership)
+	s.done.Go(s.runProof)
+	s.done.Go(s.runMaintenance)
+	s.done.Go(s.localCopies.runHeartbeat)
+	s.done.Go(s.runWatermarks)
+	s.done.Go(s.runIndexBuild)
 }
 
 // newStore connects the parts, from the lowest up. It reads nothing and starts nothing.
@@ -216,7 +227,6 @@ func newStore(cfg Config) *Store {
 	b, kicks := newBase(cfg), make(kickQueue, 64)
 	s := &Store{
 		base:         b,
-		changeLog:    &changeLog{base: b},
 		newerWarning: rate.Sometimes{Interval: newerWarningInterval},
 		throttled:    make(chan *delivery, 16), senders: newSenders(),
 		watermarks: watermark.New(cfg.Now),
@@ -224,6 +234,8 @@ func newStore(cfg Config) *Store {
 		kicks:         kicks,
 		vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
 	}
+	s.changeLog = &changeLog{base: b}
+	s.localCopies = newLocalCopies(b, s.changeLog, kicks)
 	return s
 }
 
@@ -351,15 +363,15 @@ func (b *base) Ring() *ring.Ring {
 }
 
 // Hinted reports whether this node stores a partition for its owners, as a hint.
-func (s *Store) Hinted(p store.Partition) bool {
-	return !s.stores(p) && s.partitions[p].record().hinted > 0
+func (lc *localCopies) Hinted(p store.Partition) bool {
+	return !lc.stores(p) && lc.partitions[p].record().hinted > 0
 }
 
 // Applied reports whether a write is durable here. It returns false until this node knows
 // the ring, since nothing has been read from its disk before.
-func (s *Store) Applied(seen store.Seen) bool {
-	if s.placement.Load() == nil || int(seen.Partition) >= len(s.partitions) {
+func (lc *localCopies) Applied(seen store.Seen) bool {
+	if lc.placement.Load() == nil || int(seen.Partition) >= len(lc.partitions) {
 		return false
 	}
-	return s.partitions[seen.Partition].has(seen.Dot)
+	return lc.partitions[seen.Partition].has(seen.Dot)
 }

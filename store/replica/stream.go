@@ -123,7 +123,9 @@ func (h streamHost) Healthy(node p2p.NodeID) bool {
 
 func (h streamHost) View(fn func(stream.Snapshot) error) error {
 	hasIndexes := h.HasIndexes()
-	return h.engine.View(func(snapshot store.Snapshot) error { return fn(snapshotReader{h.Store, snapshot, hasIndexes}) })
+	return h.engine.View(func(snapshot store.Snapshot) error {
+		return fn(snapshotReader{h.localCopies, snapshot, hasIndexes})
+	})
 }
 
 func (h streamHost) Await(ctx context.Context, needs []wire.PartitionDemand) error {

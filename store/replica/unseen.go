@@ -50,9 +50,11 @@ func (s *Store) ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vect
 
 // unseenLocal reads the vector before the rows, so a write that arrives in between is
 // returned again.
-func (s *Store) unseenLocal(p store.Partition, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
-	now := s.partitions[p].snapshot()
-	rows, err := s.scanLocal(r)
+func (lc *localCopies) unseenLocal(
+	p store.Partition, r store.Range, seen *causal.Vector,
+) ([]store.Entry, *causal.Vector, error) {
+	now := lc.partitions[p].snapshot()
+	rows, err := lc.scanLocal(r)
 	entries := slices.DeleteFunc(rows, func(e store.Entry) bool {
 		for _, b := range e.Row.Births {
 			if !seen.Contains(b.Dot) {
