@@ -17,7 +17,7 @@ const retryTime = 2 * time.Second
 // job is a request that any owner of a partition can serve. The local function runs it on this
 // node, and remote runs it on a peer.
 type job[T any] struct {
-	s         *Store
+	net       *network
 	op        Op
 	partition store.Partition
 	order     []p2p.NodeID // nil means the order from orderFor
@@ -39,33 +39,33 @@ type job[T any] struct {
 // repeats the round until retryTime as the retry budget allows. If no owner is believed
 // alive, one round is enough, and a request makes it only while that belief is new.
 func (j job[T]) run(ctx context.Context) (T, error) {
-	s := j.s
-	if j.preferLocal && s.serves(j.partition) {
-		if out, err := j.askOne(ctx, s.cfg.Self); err == nil || !retryable(err) {
+	if j.preferLocal && j.net.copies.serves(j.partition) {
+		if out, err := j.askOne(ctx, j.net.cfg.Self); err == nil || !retryable(err) {
 			return out, err
 		}
 	}
-	if r := store.RequestOf(ctx); r != nil && !s.anyOwner(j.partition) && (r.Gaps() > 0 || s.StableFor() > retryTime) {
+	r := store.RequestOf(ctx)
+	if r != nil && !j.net.anyOwner(j.partition) && (r.Gaps() > 0 || j.net.StableFor() > retryTime) {
 		var none T
 		return none, errNoOwnerReachable // a page must not wait for each of its dead owners
 	}
 	if j.order == nil {
-		j.order = s.orderFor(j.op, j.partition)
+		j.order = j.net.orderFor(j.op, j.partition)
 	}
 	deadline := time.Now().Add(retryTime)
-	if j.op != OpWrite && store.RequestOf(ctx).Gaps() > 0 && s.StableFor() > retryTime {
+	if j.op != OpWrite && store.RequestOf(ctx).Gaps() > 0 && j.net.StableFor() > retryTime {
 		deadline = time.Now() // a page must not wait for each lost partition either, whose owners are alive
 	}
 	out, err := j.round(ctx)
 	for pause := 5 * time.Millisecond; ; pause *= 2 {
-		over := ctx.Err() != nil || s.ctx.Err() != nil || time.Now().Add(pause).After(deadline)
-		if err == nil || !retryable(err) || over || !s.anyOwner(j.partition) {
+		over := ctx.Err() != nil || j.net.ctx.Err() != nil || time.Now().Add(pause).After(deadline)
+		if err == nil || !retryable(err) || over || !j.net.anyOwner(j.partition) {
 			return out, err
 		}
 		if !sleep(ctx, pause) {
 			return out, err
 		}
-		if s.cfg.Router.Again() {
+		if j.net.cfg.Router.Again() {
 			out, err = j.round(ctx)
 		}
 	}
@@ -96,24 +96,25 @@ func (j job[T]) round(ctx context.Context) (T, error) {
 // ask sends the job to the first node, and a slow read also to the second. It returns how
 // many nodes it has asked.
 func (j job[T]) ask(ctx context.Context, nodes []p2p.NodeID) (out T, asked int, err error) {
-	if nodes[0] == j.s.cfg.Self || len(nodes) == 1 || !j.s.alive(nodes[1]) || j.op != OpWrite && !j.s.linked(nodes[1]) {
+	mayPassOver := nodes[0] != j.net.cfg.Self && len(nodes) > 1 && j.net.alive(nodes[1])
+	if !mayPassOver || j.op != OpWrite && !j.net.linked(nodes[1]) {
 		out, err = j.askOne(ctx, nodes[0])
 		return out, 1, err
 	}
 	if j.op == OpWrite {
-		patience := probeFactor * j.s.cfg.Router.HedgeAfter(OpRead)
+		patience := probeFactor * j.net.cfg.Router.HedgeAfter(OpRead)
 		if j.agreed {
 			patience = max(patience, coordinatorPatience)
 		}
-		if j.s.placement.Load().ring.Zone(nodes[0]) != j.s.cfg.Zone {
+		if j.net.placement.Load().ring.Zone(nodes[0]) != j.net.cfg.Zone {
 			patience = max(patience, farPatience)
 		}
-		if err = j.s.probe(ctx, nodes[0], j.partition, patience); err == nil {
+		if err = j.net.probe(ctx, nodes[0], j.partition, patience); err == nil {
 			out, err = j.askOne(ctx, nodes[0])
 		}
 		return out, 1, err
 	}
-	out, both, err := hedge(ctx, j.s, j.op,
+	out, both, err := hedge(ctx, j.net, j.op,
 		func(ctx context.Context) (T, error) { return j.askOne(ctx, nodes[0]) },
 		func(ctx context.Context) (T, error) { return j.askOne(ctx, nodes[1]) })
 	if both {
@@ -124,16 +125,16 @@ func (j job[T]) ask(ctx context.Context, nodes []p2p.NodeID) (out T, asked int, 
 
 // probe checks with an empty read that a peer responds, unless it has responded recently. A write
 // that was sent to a stopped peer can be neither cancelled nor retried on another.
-func (s *Store) probe(ctx context.Context, node p2p.NodeID, p store.Partition, patience time.Duration) (err error) {
-	if s.cfg.Router.Heard(node) {
+func (nw *network) probe(ctx context.Context, node p2p.NodeID, p store.Partition, patience time.Duration) (err error) {
+	if nw.cfg.Router.Heard(node) {
 		return nil
 	}
-	done := s.cfg.Router.Begin(OpRead, node)
+	done := nw.cfg.Router.Begin(OpRead, node)
 	defer func() { done(outcomeOf(err)) }()
 	within, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var reply readReply
-	err = s.call(within, node, protoRead, readRequest{Partition: p}, &reply)
+	err = nw.call(within, node, protoRead, readRequest{Partition: p}, &reply)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		err = fmt.Errorf("%w: it does not answer", p2p.ErrUnreachable)
 	}
@@ -155,16 +156,16 @@ const (
 // askOne runs the job on one node.
 func (j job[T]) askOne(ctx context.Context, node p2p.NodeID) (out T, err error) {
 	if !j.untimed {
-		done := j.s.cfg.Router.Begin(j.op, node)
+		done := j.net.cfg.Router.Begin(j.op, node)
 		defer func() { done(outcomeOf(err)) }()
 	}
-	if node == j.s.cfg.Self {
+	if node == j.net.cfg.Self {
 		out, err = j.local(ctx)
 	} else {
 		out, err = j.remote(ctx, node)
 	}
 	if errors.Is(err, wire.ErrNotServing) {
-		j.s.refusals.note(node, j.partition, time.Now())
+		j.net.refusals.note(node, j.partition, time.Now())
 	}
 	return out, err
 }
@@ -179,18 +180,20 @@ type attempt[T any] struct {
 // hedge runs first and, if it takes longer than most calls, also second, as the retry
 // budget allows. It returns the first good answer and cancels the other call. The result
 // both reports whether both were run. If they both fail, the error is that of second, which may stand for more owners.
-func hedge[T any](ctx context.Context, s *Store, op Op, first, second func(context.Context) (T, error)) (out T, both bool, err error) {
+func hedge[T any](
+	ctx context.Context, nw *network, op Op, first, second func(context.Context) (T, error),
+) (out T, both bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answers := make(chan attempt[T], 2) // buffered, so that no sender blocks
 	start := func(try func(context.Context) (T, error), isSecond bool) {
-		s.spawn(func() {
+		nw.spawn(func() {
 			out, err := try(ctx)
 			answers <- attempt[T]{out, err, isSecond}
 		})
 	}
 	start(first, false)
-	patience := time.NewTimer(s.cfg.Router.HedgeAfter(op))
+	patience := time.NewTimer(nw.cfg.Router.HedgeAfter(op))
 	defer patience.Stop()
 	for waiting := 1; ; {
 		select {
@@ -205,12 +208,12 @@ func hedge[T any](ctx context.Context, s *Store, op Op, first, second func(conte
 				return out, both, err
 			}
 		case <-patience.C:
-			if s.cfg.Router.Again() {
+			if nw.cfg.Router.Again() {
 				start(second, true)
 				both = true
 				waiting++
 			}
-		case <-s.ctx.Done():
+		case <-nw.ctx.Done():
 			return out, both, store.ErrEngineClosed
 		}
 	}

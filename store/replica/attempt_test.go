@@ -25,10 +25,10 @@ func TestAHedgedReadThatFailsTwiceHasTheErrorOfItsFallback(t *testing.T) {
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
-		s := &Store{base: &base{ctx: t.Context(), cfg: Config{Router: eagerRouter{}}}}
+		nw := &network{base: &base{ctx: t.Context(), cfg: Config{Router: eagerRouter{}}}}
 		for _, peerTakes := range []time.Duration{time.Second, 3 * time.Second} {
 			peer, fallback := failAfter(peerTakes, p2p.ErrUnreachable), failAfter(2*time.Second, store.ErrUnavailable)
-			if _, _, err := hedge(t.Context(), s, OpRead, peer, fallback); !errors.Is(err, store.ErrUnavailable) {
+			if _, _, err := hedge(t.Context(), nw, OpRead, peer, fallback); !errors.Is(err, store.ErrUnavailable) {
 				t.Errorf("the peer fails after %s: got %v", peerTakes, err)
 			}
 		}

@@ -59,7 +59,7 @@ func eachRow(snapshot store.Snapshot, first, last store.Slot, visit func(store.E
 
 func (h backupHost) Forward(ctx context.Context, request backup.Request) (backup.Reply, error) {
 	return job[backup.Reply]{
-		s: h.Store, op: OpWrite, partition: request.Partition, order: h.coordinatorOrder(request.Partition, true),
+		net: h.network, op: OpWrite, partition: request.Partition, order: h.coordinatorOrder(request.Partition, true),
 		agreed:  true,
 		untimed: true, // much larger than other writes
 		local: func(ctx context.Context) (backup.Reply, error) {

@@ -330,7 +330,8 @@ func (m batchRead[Q, A]) read(ctx context.Context, b *readGroup[Q], failed []p2p
 	case m.s.cfg.Self:
 		as, done, err = m.here(ctx, b.queries)
 	default:
-		as, done, err = hedge(ctx, m.s, m.op, func(ctx context.Context) ([]A, error) { return m.ask(ctx, b) }, fallback)
+		ask := func(ctx context.Context) ([]A, error) { return m.ask(ctx, b) }
+		as, done, err = hedge(ctx, m.s.network, m.op, ask, fallback)
 		done = done || !retryable(err)
 	}
 	if done {

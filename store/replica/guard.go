@@ -67,10 +67,10 @@ func (g *guard) recordMalformed(peer p2p.NodeID, now time.Time) bool {
 var errBanned = &p2p.RemoteError{Code: "shunned", Message: "too many malformed messages; temporarily ignoring this peer"}
 
 // guarded refuses the requests of ignored peers without decoding them.
-func (s *Store) guarded(h p2p.Handler) p2p.Handler {
+func (nw *network) guarded(h p2p.Handler) p2p.Handler {
 	return func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
-		if s.guard.isBanned(from, time.Now()) {
-			s.metrics.banned.Inc()
+		if nw.guard.isBanned(from, time.Now()) {
+			nw.metrics.banned.Inc()
 			return nil, errBanned
 		}
 		return h(ctx, from, request)
@@ -86,17 +86,17 @@ const newerWarningInterval = time.Minute
 // malformed counts an undecodable message against its sender and returns the error for
 // the reply. A message of a later version does not count: anti-entropy fetches the writes
 // of such a batch.
-func (s *Store) malformed(from p2p.NodeID, err error) error {
+func (nw *network) malformed(from p2p.NodeID, err error) error {
 	if errors.Is(err, errNewerVersion) || errors.Is(err, ring.ErrLater) {
-		s.newerWarning.Do(func() {
-			s.log.Warn("a peer runs a newer version and sent a message that this node cannot read; finish the upgrade",
+		nw.newerWarning.Do(func() {
+			nw.log.Warn("a peer runs a newer version and sent a message that this node cannot read; finish the upgrade",
 				"peer", from.Short(), "error", err)
 		})
 		return &p2p.RemoteError{Code: "later", Message: err.Error()}
 	}
-	s.metrics.malformed.Inc()
-	if s.guard.recordMalformed(from, time.Now()) {
-		s.log.Warn("a peer keeps sending malformed messages; ignoring it temporarily",
+	nw.metrics.malformed.Inc()
+	if nw.guard.recordMalformed(from, time.Now()) {
+		nw.log.Warn("a peer keeps sending malformed messages; ignoring it temporarily",
 			"peer", from.Short(), "for", banTime, "error", err)
 	}
 	return &p2p.RemoteError{Code: "malformed", Message: err.Error()}

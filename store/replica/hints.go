@@ -16,12 +16,12 @@ import (
 const maxHints = 256 << 20
 
 // anyOwner reports whether any owner of a partition is believed alive.
-func (s *Store) anyOwner(p store.Partition) bool {
-	place := s.placement.Load()
+func (nw *network) anyOwner(p store.Partition) bool {
+	place := nw.placement.Load()
 	if place == nil {
 		return false
 	}
-	return place.own[p] || slices.ContainsFunc(place.sets[p].owners, s.alive)
+	return place.own[p] || slices.ContainsFunc(place.sets[p].owners, nw.alive)
 }
 
 // asHint accepts a write to a partition whose owners are all unreachable: a hint. Its

@@ -35,7 +35,8 @@ func TestUnreachableCoordinatorDoesNotDelayOtherAcks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan []byte, 10)
 		links := relay.New(relay.Config{Transport: halfReachable{unreachable: "dark", sent: sent}})
-		s := &Store{base: &base{log: slog.New(slog.DiscardHandler)}, links: links}
+		b := &base{log: slog.New(slog.DiscardHandler)}
+		s := &Store{base: b, network: &network{base: b, links: links}}
 		s.acks, s.senders = acks{}, newSenders()
 		s.ctx, s.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {

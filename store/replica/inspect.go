@@ -20,10 +20,10 @@ type (
 )
 
 // Status describes all partitions. It returns nil before this node has joined.
-func (s *Store) Status() []PartitionStatus { return inspect.Status(inspectHost{s}) }
+func (s *Store) Status() []PartitionStatus { return inspect.Status(inspectHost{s.network}) }
 
 // Totals returns the sums over all partitions.
-func (s *Store) Totals() Totals { return inspect.Sum(inspectHost{s}) }
+func (s *Store) Totals() Totals { return inspect.Sum(inspectHost{s.network}) }
 
 // Held returns rows of one partition as they are on this node's disk, whether or not the node owns
 // the partition and has caught up, and the dots that it has applied there. The dots are read first,
@@ -46,7 +46,7 @@ func (lc *localCopies) Held(p store.Partition, keys []store.Key) ([]crdt.Row, *c
 }
 
 // inspectHost implements inspect.Node.
-type inspectHost struct{ *Store }
+type inspectHost struct{ *network }
 
 func (h inspectHost) Alive(node p2p.NodeID) bool         { return h.alive(node) }
 func (h inspectHost) VectorSum(p store.Partition) uint64 { return h.partitions[p].vectorDigest() }

@@ -12,14 +12,14 @@ import (
 )
 
 // Leads reports whether this node is the first reachable owner of a partition.
-func (s *Store) Leads(p store.Partition) bool {
-	place := s.placement.Load()
+func (nw *network) Leads(p store.Partition) bool {
+	place := nw.placement.Load()
 	if place == nil {
 		return false
 	}
 	owners := place.ring.Owners(p)
-	i := slices.IndexFunc(owners, s.alive)
-	return i >= 0 && owners[i] == s.cfg.Self
+	i := slices.IndexFunc(owners, nw.alive)
+	return i >= 0 && owners[i] == nw.cfg.Self
 }
 
 // steadyAfter is how long catching up may take to begin once a peer becomes reachable.
@@ -27,23 +27,24 @@ const steadyAfter = 10 * time.Second
 
 // Steady reports whether all members are reachable, and neither reachability nor the ring has
 // changed within steadyAfter.
-func (s *Store) Steady() bool {
-	return time.Since(s.started)-time.Duration(s.topologyChanged.Load()) >= steadyAfter && s.reachesAll()
+func (nw *network) Steady() bool {
+	return time.Since(nw.started)-time.Duration(nw.topologyChanged.Load()) >= steadyAfter && nw.reachesAll()
 }
 
 // reachesAll reports whether all members are reachable.
-func (s *Store) reachesAll() bool {
-	place := s.placement.Load()
-	return place != nil && !slices.ContainsFunc(place.ring.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && !s.alive(m.Node) })
+func (nw *network) reachesAll() bool {
+	place := nw.placement.Load()
+	isMissing := func(m ring.Member) bool { return m.State != ring.Gone && !nw.alive(m.Node) }
+	return place != nil && !slices.ContainsFunc(place.ring.View().Members(), isMissing)
 }
 
 // StableFor returns the time since the ring or the reachability of a member last changed.
-func (s *Store) StableFor() time.Duration {
-	return time.Since(s.started) - time.Duration(max(s.topologyChanged.Load(), s.peerLost.Load()))
+func (nw *network) StableFor() time.Duration {
+	return time.Since(nw.started) - time.Duration(max(nw.topologyChanged.Load(), nw.peerLost.Load()))
 }
 
 // FailureIsFresh reports whether the failure that a read has met was just noticed, or is not noticed yet.
-func (s *Store) FailureIsFresh() bool { return s.StableFor() < retryTime || s.reachesAll() }
+func (nw *network) FailureIsFresh() bool { return nw.StableFor() < retryTime || nw.reachesAll() }
 
 // outages remembers when peers that have returned were unreachable, by the monotonic clock.
 type outages struct {
@@ -71,29 +72,31 @@ func (o *outages) note(peer p2p.NodeID, isReachable bool) {
 }
 
 // HadOutage reports whether a peer that was already unreachable some time ago has returned within another time.
-func (s *Store) HadOutage(ago, within time.Duration) bool {
-	s.outages.mu.Lock()
-	defer s.outages.mu.Unlock()
-	return slices.ContainsFunc(s.outages.past, func(o outage) bool { return time.Since(o.began) > ago && time.Since(o.ended) < within })
+func (nw *network) HadOutage(ago, within time.Duration) bool {
+	nw.outages.mu.Lock()
+	defer nw.outages.mu.Unlock()
+	return slices.ContainsFunc(nw.outages.past, func(o outage) bool {
+		return time.Since(o.began) > ago && time.Since(o.ended) < within
+	})
 }
 
-func (s *Store) noteTopologyChange() { s.topologyChanged.Store(int64(time.Since(s.started))) }
+func (nw *network) noteTopologyChange() { nw.topologyChanged.Store(int64(time.Since(nw.started))) }
 
 // alive reports whether a node can be reached, directly or through a relay.
-func (s *Store) alive(id p2p.NodeID) bool {
-	return id == s.cfg.Self || s.links.Reachable(id) && (!fault.SkipRelay.IsOn() || s.links.Via(id) == "")
+func (nw *network) alive(id p2p.NodeID) bool {
+	return id == nw.cfg.Self || nw.links.Reachable(id) && (!fault.SkipRelay.IsOn() || nw.links.Via(id) == "")
 }
 
 // isLost reports whether a node has been unreachable for long enough that a request should not wait for it.
-func (s *Store) isLost(id p2p.NodeID) bool { return !s.alive(id) && s.StableFor() > retryTime }
+func (nw *network) isLost(id p2p.NodeID) bool { return !nw.alive(id) && nw.StableFor() > retryTime }
 
 // linked reports whether a node can be reached without a relay. Client reads prefer such owners:
 // this node can relay between any two of them, so they all have the same writes within seconds.
-func (s *Store) linked(id p2p.NodeID) bool { return s.alive(id) && s.links.Via(id) == "" }
+func (nw *network) linked(id p2p.NodeID) bool { return nw.alive(id) && nw.links.Via(id) == "" }
 
 // needsRoute reports whether a node is a member of the ring, which is worth reaching through a relay even
 // while it is believed dead.
-func (s *Store) needsRoute(id p2p.NodeID) bool {
-	place := s.placement.Load()
+func (nw *network) needsRoute(id p2p.NodeID) bool {
+	place := nw.placement.Load()
 	return place != nil && place.members[id]
 }

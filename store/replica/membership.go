@@ -51,9 +51,11 @@ func (s *Store) Drain() { s.membership.Drain() }
 func (s *Store) RingView() *ring.View { return s.membership.View() }
 
 // unlessDraining refuses requests that another owner can serve.
-func unlessDraining[In, Out any](s *Store, h func(context.Context, p2p.NodeID, In) (Out, error)) func(context.Context, p2p.NodeID, In) (Out, error) {
+func unlessDraining[In, Out any](
+	nw *network, h func(context.Context, p2p.NodeID, In) (Out, error),
+) func(context.Context, p2p.NodeID, In) (Out, error) {
 	return func(ctx context.Context, from p2p.NodeID, request In) (out Out, err error) {
-		if s.membership.Redirects() {
+		if nw.membership.Redirects() {
 			return out, store.ErrEngineClosed
 		}
 		return h(ctx, from, request)
@@ -72,9 +74,9 @@ func (s *Store) runMembership() {
 }
 
 // noticeRing starts an exchange of views if a peer's digest differs from this node's.
-func (s *Store) noticeRing(peer p2p.NodeID, digest uint64) {
-	if s.membership.Notice(peer, digest) {
-		s.kicks.peer(peer)
+func (nw *network) noticeRing(peer p2p.NodeID, digest uint64) {
+	if nw.membership.Notice(peer, digest) {
+		nw.kicks.peer(peer)
 	}
 }
 

@@ -62,7 +62,7 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 	failing := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "grapevine", Subsystem: "replica", Name: "failed_links",
 		Help: "Running members that this node cannot reach directly.",
-	}, func() float64 { return float64(s.links.Failing()) })
+	}, func() float64 { return float64(s.network.links.Failing()) })
 	r.MustRegister(failing, m.applied, m.published, m.pushed, m.rounds, m.fetched, m.malformed, m.clockAhead, unacked,
 		m.fetchedBytes, m.snapshots, m.hints, m.dropped, m.incarnations, m.banned, m.repairs, m.conflicts, m.waited)
 	total := func(name, help string, of func(Totals) int64) {

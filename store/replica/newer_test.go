@@ -13,7 +13,7 @@ import (
 func TestPeerWithNewerVersionIsNotBanned(t *testing.T) {
 	t.Parallel()
 	var logs strings.Builder
-	s := newStore(Config{Log: slog.New(slog.NewTextHandler(&logs, nil))})
+	nw := newNetwork(&base{log: slog.New(slog.NewTextHandler(&logs, nil))}, nil, nil)
 	b := batch{coordinator: "node-a", number: 7, deltas: []delta{someDelta()}}
 	later := b.append(nil)
 	later[0]++
@@ -23,13 +23,13 @@ func TestPeerWithNewerVersionIsNotBanned(t *testing.T) {
 	_, _, viewErr := ring.ConsumeView(view)
 	for range 2 * maxMalformed {
 		for _, err := range []error{batchErr, viewErr} {
-			remote, ok := s.malformed("node-b", err).(*p2p.RemoteError) //nolint:errorlint // this very error
+			remote, ok := nw.malformed("node-b", err).(*p2p.RemoteError) //nolint:errorlint // this very error
 			if !ok || remote.Code != "later" {
 				t.Fatalf("%v is answered with %v", err, remote)
 			}
 		}
 	}
-	if s.guard.isBanned("node-b", time.Now()) {
+	if nw.guard.isBanned("node-b", time.Now()) {
 		t.Error("the peer is shunned")
 	}
 	if n := strings.Count(logs.String(), "a peer runs a newer version"); n != 1 {

@@ -15,7 +15,7 @@ import (
 // partition is this node's state of one partition.
 type partition struct {
 	assigned atomic.Uint64 // how often the ring has given it to this node since the start
-	tookOver atomic.Uint64 // Store.livenessChanges at the last takeOver
+	tookOver atomic.Uint64 // network.livenessChanges at the last takeOver
 	commits  atomic.Uint64 // that have changed this copy
 
 	lastDigest lastDigest

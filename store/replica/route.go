@@ -51,7 +51,7 @@ func (s *Store) getAt(ctx context.Context, p store.Partition, d wire.Demand, ks 
 		}
 	}
 	return job[[]crdt.Row]{
-		s: s, op: OpRead, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
+		net: s.network, op: OpRead, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
 		local: func(ctx context.Context) (rows []crdt.Row, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				rows, err = s.getLocal(ks)
@@ -82,7 +82,7 @@ func (s *Store) scanAt(ctx context.Context, p store.Partition, d wire.Demand, r 
 		}
 	}
 	return job[[]store.Entry]{
-		s: s, op: OpScan, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
+		net: s.network, op: OpScan, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
 		local: func(ctx context.Context) (out []store.Entry, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				out, err = s.scanLocal(r)
@@ -108,7 +108,7 @@ func (s *Store) Count(ctx context.Context, r store.Range) (int, error) {
 // countAt counts ranges of one partition at its best owner.
 func (s *Store) countAt(ctx context.Context, p store.Partition, d wire.Demand, rs []store.Range) ([]int, error) {
 	return job[[]int]{
-		s: s, op: OpScan, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
+		net: s.network, op: OpScan, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
 		local: func(ctx context.Context) (counts []int, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				counts, err = s.countLocal(rs)

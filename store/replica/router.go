@@ -67,50 +67,50 @@ type Router interface {
 	Again() bool
 }
 
-func (s *Store) candidates(nodes []p2p.NodeID) []Candidate {
-	place := s.placement.Load()
+func (nw *network) candidates(nodes []p2p.NodeID) []Candidate {
+	place := nw.placement.Load()
 	candidates := make([]Candidate, len(nodes))
 	for i, node := range nodes {
-		candidates[i] = Candidate{Node: node, Near: s.cfg.Zone != "" && place.ring.Zone(node) == s.cfg.Zone}
+		candidates[i] = Candidate{Node: node, Near: nw.cfg.Zone != "" && place.ring.Zone(node) == nw.cfg.Zone}
 	}
 	return candidates
 }
 
 // ordered returns the nodes in the order in which to ask them. Those whose link has failed come last.
-func (s *Store) ordered(op Op, nodes []p2p.NodeID) []p2p.NodeID {
-	order := s.cfg.Router.Order(op, s.candidates(nodes))
-	if s.links.Failing() > 0 {
-		slices.SortStableFunc(order, func(a, b p2p.NodeID) int { return one(!s.linked(a)) - one(!s.linked(b)) })
+func (nw *network) ordered(op Op, nodes []p2p.NodeID) []p2p.NodeID {
+	order := nw.cfg.Router.Order(op, nw.candidates(nodes))
+	if nw.links.Failing() > 0 {
+		slices.SortStableFunc(order, func(a, b p2p.NodeID) int { return one(!nw.linked(a)) - one(!nw.linked(b)) })
 	}
 	return order
 }
 
 // Healthiest returns nodes in the order in which to ask them for data.
-func (s *Store) Healthiest(nodes []p2p.NodeID) []p2p.NodeID { return s.ordered(OpRead, nodes) }
+func (nw *network) Healthiest(nodes []p2p.NodeID) []p2p.NodeID { return nw.ordered(OpRead, nodes) }
 
 // orderFor returns the owners of a partition in the order in which to ask them: by health and
 // distance, and last those that do not serve it now. If this node serves the partition, it comes
 // first for reads, however slow it is: fan-out, streams and caches depend on the writes applied
 // here, and would treat rows that another owner lacks as deleted.
-func (s *Store) orderFor(op Op, p store.Partition) []p2p.NodeID {
-	place := s.placement.Load()
+func (nw *network) orderFor(op Op, p store.Partition) []p2p.NodeID {
+	place := nw.placement.Load()
 	if place == nil {
 		return nil
 	}
 	owners := place.sets[p].owners
 	if place.own[p] {
-		owners = append([]p2p.NodeID{s.cfg.Self}, owners...)
+		owners = append([]p2p.NodeID{nw.cfg.Self}, owners...)
 	}
-	order := s.ordered(op, owners)
+	order := nw.ordered(op, owners)
 	now := time.Now()
 	away := func(node p2p.NodeID) int {
-		if node == s.cfg.Self && !s.serves(p) || s.refusals.recent(node, p, now) {
+		if node == nw.cfg.Self && !nw.copies.serves(p) || nw.refusals.recent(node, p, now) {
 			return 1
 		}
 		return 0
 	}
 	first := func(node p2p.NodeID) int {
-		if op != OpWrite && node == s.cfg.Self && s.serves(p) {
+		if op != OpWrite && node == nw.cfg.Self && nw.copies.serves(p) {
 			return -1
 		}
 		return away(node)

@@ -190,7 +190,7 @@ func (s *Store) scanShare(ctx context.Context, place *placement, sh *share, r st
 	if sh.node == s.cfg.Self {
 		return s.scanIndexAt(ctx, sh, r)
 	}
-	entries, _, err := hedge(ctx, s, OpIndex,
+	entries, _, err := hedge(ctx, s.network, OpIndex,
 		func(ctx context.Context) ([]store.Entry, error) { return s.scanIndexAt(ctx, sh, r) },
 		func(ctx context.Context) ([]store.Entry, error) { return s.scanIndexOnOthers(ctx, place, sh, r) })
 	return entries, err

@@ -215,10 +215,10 @@ func (s *Store) ask(ctx context.Context, node p2p.NodeID, request readRequest, r
 }
 
 // attempt is like call, for a read. A node that does not answer in time counts as unreachable.
-func (s *Store) attempt(ctx context.Context, node p2p.NodeID, protocol string, request, reply any) error {
+func (nw *network) attempt(ctx context.Context, node p2p.NodeID, protocol string, request, reply any) error {
 	within, cancel := context.WithTimeout(ctx, readAttempt)
 	defer cancel()
-	err := s.call(within, node, protocol, request, reply)
+	err := nw.call(within, node, protocol, request, reply)
 	if errors.Is(err, p2p.ErrTooLarge) { // a batch of long keys
 		return wire.ErrTooMuch
 	}
@@ -313,11 +313,11 @@ func (s *Store) scanPages(ctx context.Context, node p2p.NodeID, after string, li
 }
 
 // traceServed logs a request served for a peer, with the id of the client's request.
-func (s *Store) traceServed(ctx context.Context, what, id string, from p2p.NodeID, began time.Time, err error) {
-	if id == "" || !s.log.Enabled(ctx, slog.LevelDebug) {
+func (nw *network) traceServed(ctx context.Context, what, id string, from p2p.NodeID, began time.Time, err error) {
+	if id == "" || !nw.log.Enabled(ctx, slog.LevelDebug) {
 		return
 	}
-	s.log.LogAttrs(ctx, slog.LevelDebug, "served a peer", slog.String("what", what), slog.String("request", id),
+	nw.log.LogAttrs(ctx, slog.LevelDebug, "served a peer", slog.String("what", what), slog.String("request", id),
 		slog.String("peer", from.Short()), slog.Duration("took", time.Since(began)), slog.Any("error", err))
 }
 

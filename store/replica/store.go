@@ -11,13 +11,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/semaphore"
-	"golang.org/x/time/rate"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
-	"grapevine/p2p/relay"
 	"grapevine/store"
 	"grapevine/store/index"
 	"grapevine/store/replica/internal/membership"
@@ -124,8 +122,8 @@ func (noAttachments) HandedOver(*ring.Ring, bool) bool { return true }
 type Store struct {
 	*base
 	*localCopies
+	*network
 
-	links *relay.Transport // all requests and messages go through it
 	clock *hlc.Clock
 
 	identity      identities
@@ -153,19 +151,11 @@ type Store struct {
 	vectorQueries vectorQueries
 	kicks         kickQueue
 	syncing       syncing
-	guard         guard
-	newerWarning  rate.Sometimes // limits warnings about peers that run a later build
-	refusals      refusals
-	outages       outages
 	pauses        pauses
 
-	topologyChanged atomic.Int64  // time from the start to the last change of the ring or of reachability
-	peerLost        atomic.Int64  // time from the start to when a member last became unreachable
-	livenessChanges atomic.Uint64 // how often a member has become reachable or unreachable
-	lastLocal       atomic.Int64  // time from the start to the last client write coordinated here
-	covered         broadcast     // this node has caught up further with a peer
-	progress        signal        // some partitions have caught up
-	rerouted        signal        // the route to a peer has changed
+	lastLocal atomic.Int64 // time from the start to the last client write coordinated here
+	covered   broadcast    // this node has caught up further with a peer
+	progress  signal       // some partitions have caught up
 
 }
 
@@ -186,18 +176,20 @@ func Open(cfg Config) (*Store, error) {
 	if err := s.openStream(); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
-	s.links = relay.New(relay.Config{Transport: cfg.Transport, Members: cfg.Members, Wanted: s.needsRoute, Changed: s.rerouted.raise, Log: cfg.Log})
+	s.network.openLinks()
 	s.metrics = newMetrics(cfg.Metrics, s)
 	s.outbox = newOutbox(uint64(s.clock.Now()))
 	var err error
 	s.membership, err = membership.Open(s.ctx, membership.Config{
 		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge,
-		Transport: s.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members, Malformed: s.malformed, Log: cfg.Log,
+		Transport: s.network.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members,
+		Malformed: s.network.malformed, Log: cfg.Log,
 		Finalized: cfg.Finalized,
 	})
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("replica: %w", err), s.links.Close(), s.publisher.Close())
+		return nil, errors.Join(fmt.Errorf("replica: %w", err), s.network.links.Close(), s.publisher.Close())
 	}
+	s.network.membership = s.membership
 	s.register()
 	if err := s.loadView(); err != nil {
 		_ = s.Close() // keep the first error
@@ -212,7 +204,7 @@ func (s *Store) start() {
 	s.done.Go(s.runApplier)
 	s.done.Go(s.runThrottled)
 	s.done.Go(s.runPusher)
-	s.done.Go(s.runWatch)
+	s.done.Go(func() { s.network.runWatch(s.outbox.recheck) })
 	s.done.Go(s.runSync)
 	s.done.Go(s.runMembership)
 	s.done.Go(s.runProof)
@@ -226,9 +218,8 @@ func (s *Store) start() {
 func newStore(cfg Config) *Store {
 	b, kicks := newBase(cfg), make(kickQueue, 64)
 	s := &Store{
-		base:         b,
-		newerWarning: rate.Sometimes{Interval: newerWarningInterval},
-		throttled:    make(chan *delivery, 16), senders: newSenders(),
+		base:      b,
+		throttled: make(chan *delivery, 16), senders: newSenders(),
 		watermarks: watermark.New(cfg.Now),
 		queue:      make(chan queued, queueLen), room: semaphore.NewWeighted(queueBytes), acks: acks{},
 		kicks:         kicks,
@@ -236,6 +227,7 @@ func newStore(cfg Config) *Store {
 	}
 	s.changeLog = &changeLog{base: b}
 	s.localCopies = newLocalCopies(b, s.changeLog, kicks)
+	s.network = newNetwork(b, s.localCopies, kicks)
 	return s
 }
 
@@ -293,7 +285,7 @@ func (s *Store) Close() error {
 	s.cancel()
 	s.done.Wait()
 	s.recordStop()
-	return errors.Join(s.subscriber.Close(), s.publisher.Close(), s.links.Close(), s.membership.Close())
+	return errors.Join(s.subscriber.Close(), s.publisher.Close(), s.network.links.Close(), s.membership.Close())
 }
 
 // Replica returns the current incarnation of this node's disk.
@@ -304,37 +296,37 @@ func (s *Store) Replica() causal.Replica { return s.identity.now().replica }
 func (b *base) Serving() <-chan struct{} { return b.known }
 
 func (s *Store) register() {
-	t := s.links
-	t.Handle(membership.Protocol, s.guarded(s.membership.Handle))
-	t.Handle(protoBundle, s.guarded(s.afterJoin(s.handleBundle)))
-	t.Handle(protoPush, s.guarded(s.afterJoin(s.handlePush)))
-	t.Handle(protoHold, s.guarded(s.afterJoin(s.handleHold)))
-	handle(s, protoSync, s.handleSync)
-	handle(s, protoVecs, s.handleVecs)
-	handle(s, protoFetch, s.handleFetch)
-	handle(s, protoSnapshot, s.handleSnapshot)
-	handle(s, protoProgress, s.handleProgress)
-	handle(s, protoSeen, s.handleSeen)
-	handle(s, protoStopped, s.handleStopped)
-	handle(s, protoStarted, s.handleStarted)
-	handle(s, protoCompare, s.handleCompare)
-	handle(s, protoRead, unlessDraining(s, s.handleRead))
-	handle(s, protoLookup, unlessDraining(s, s.handleLookup))
-	handle(s, protoRenew, unlessDraining(s, s.publisher.HandleRenew))
-	handle(s, protoFill, unlessDraining(s, s.handleFill))
-	handle(s, protoWatermark, s.handleWatermark)
-	handle(s, protoDeliver, s.subscriber.HandleDeliver)
-	handle(s, protoFlush, s.publisher.HandleFlush)
-	handle(s, protoFlushAfter, s.handleFlushAfter)
-	handle(s, protoWrite, unlessDraining(s, s.handleWrite))
-	handle(s, protoWrites, unlessDraining(s, s.handleWrites))
-	handle(s, protoRestore, backupHost{s}.handleRestore)
+	nw := s.network
+	nw.links.Handle(membership.Protocol, nw.guarded(s.membership.Handle))
+	nw.links.Handle(protoBundle, nw.guarded(nw.afterJoin(s.handleBundle)))
+	nw.links.Handle(protoPush, nw.guarded(nw.afterJoin(s.handlePush)))
+	nw.links.Handle(protoHold, nw.guarded(nw.afterJoin(s.handleHold)))
+	handle(nw, protoSync, s.handleSync)
+	handle(nw, protoVecs, s.handleVecs)
+	handle(nw, protoFetch, s.handleFetch)
+	handle(nw, protoSnapshot, s.handleSnapshot)
+	handle(nw, protoProgress, s.handleProgress)
+	handle(nw, protoSeen, s.handleSeen)
+	handle(nw, protoStopped, s.handleStopped)
+	handle(nw, protoStarted, s.handleStarted)
+	handle(nw, protoCompare, s.handleCompare)
+	handle(nw, protoRead, unlessDraining(nw, s.handleRead))
+	handle(nw, protoLookup, unlessDraining(nw, s.handleLookup))
+	handle(nw, protoRenew, unlessDraining(nw, s.publisher.HandleRenew))
+	handle(nw, protoFill, unlessDraining(nw, s.handleFill))
+	handle(nw, protoWatermark, s.handleWatermark)
+	handle(nw, protoDeliver, s.subscriber.HandleDeliver)
+	handle(nw, protoFlush, s.publisher.HandleFlush)
+	handle(nw, protoFlushAfter, s.handleFlushAfter)
+	handle(nw, protoWrite, unlessDraining(nw, s.handleWrite))
+	handle(nw, protoWrites, unlessDraining(nw, s.handleWrites))
+	handle(nw, protoRestore, backupHost{s}.handleRestore)
 }
 
 // afterJoin refuses requests that need the ring before this node knows it.
-func (s *Store) afterJoin(h p2p.Handler) p2p.Handler {
+func (nw *network) afterJoin(h p2p.Handler) p2p.Handler {
 	return func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
-		if s.placement.Load() == nil {
+		if nw.placement.Load() == nil {
 			return nil, wire.ToRemote(store.ErrUnavailable)
 		}
 		return h(ctx, from, request)

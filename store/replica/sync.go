@@ -49,50 +49,50 @@ func (q kickQueue) add(k kick) {
 	}
 }
 
-// runWatch reacts when members become reachable or unreachable. It makes waiting writes recount
-// their copies, syncs immediately with a peer that has returned or has a new route, and looks for
-// relays to members that are believed dead.
-func (s *Store) runWatch() {
+// runWatch reacts when members become reachable or unreachable. It calls recount, so that waiting
+// writes count their copies again, syncs immediately with a peer that has returned or has a new route,
+// and looks for relays to members that are believed dead.
+func (nw *network) runWatch(recount func()) {
 	select {
-	case <-s.known:
-	case <-s.ctx.Done():
+	case <-nw.known:
+	case <-nw.ctx.Done():
 		return
 	}
-	updates, stop := s.cfg.Members.Updates()
+	updates, stop := nw.cfg.Members.Updates()
 	defer stop()
-	rerouted, unsubscribe := s.rerouted.subscribe()
+	rerouted, unsubscribe := nw.rerouted.subscribe()
 	defer unsubscribe()
-	ringChanged, unsubscribe := s.ringChanged.subscribe()
+	ringChanged, unsubscribe := nw.ringChanged.subscribe()
 	defer unsubscribe()
 	relayed := map[p2p.NodeID]bool{} // keyed by the reachable peers
 	for {
-		for _, m := range s.placement.Load().ring.View().Members() {
+		for _, m := range nw.placement.Load().ring.View().Members() {
 			wasRelayed, was := relayed[m.Node]
-			isRelayed, is := s.links.Via(m.Node) != "", m.Node != s.cfg.Self && s.alive(m.Node)
+			isRelayed, is := nw.links.Via(m.Node) != "", m.Node != nw.cfg.Self && nw.alive(m.Node)
 			if is && (!was || isRelayed && !wasRelayed) {
-				s.noteTopologyChange()
-				s.kicks.peer(m.Node)
+				nw.noteTopologyChange()
+				nw.kicks.peer(m.Node)
 			}
 			if was != is {
-				s.livenessChanges.Add(1)
-				s.outages.note(m.Node, is)
+				nw.livenessChanges.Add(1)
+				nw.outages.note(m.Node, is)
 			}
 			if was && !is {
-				s.peerLost.Store(int64(time.Since(s.started)))
+				nw.peerLost.Store(int64(time.Since(nw.started)))
 			}
 			if relayed[m.Node] = isRelayed; !is {
 				delete(relayed, m.Node)
 			}
-			if !is && s.needsRoute(m.Node) {
-				s.links.Watch(m.Node)
+			if !is && nw.needsRoute(m.Node) {
+				nw.links.Watch(m.Node)
 			}
 		}
-		s.outbox.recheck()
+		recount()
 		select {
 		case <-updates:
 		case <-rerouted:
 		case <-ringChanged:
-		case <-s.ctx.Done():
+		case <-nw.ctx.Done():
 			return
 		}
 	}
@@ -221,10 +221,10 @@ func (s *Store) syncPause(last time.Time) time.Duration {
 }
 
 // peers returns the reachable members of the ring except this node.
-func (s *Store) peers() []p2p.NodeID {
+func (nw *network) peers() []p2p.NodeID {
 	var out []p2p.NodeID
-	for _, m := range s.placement.Load().ring.View().Members() {
-		if m.Node != s.cfg.Self && s.alive(m.Node) {
+	for _, m := range nw.placement.Load().ring.View().Members() {
+		if m.Node != nw.cfg.Self && nw.alive(m.Node) {
 			out = append(out, m.Node)
 		}
 	}

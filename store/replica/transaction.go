@@ -16,13 +16,13 @@ import (
 
 // coordinatorOrder returns the owners in the order in which they coordinate a partition, reachable ones
 // first. All nodes of a zone that see the same members agree on it; for serial writes, all nodes do.
-func (s *Store) coordinatorOrder(p store.Partition, serial bool) []p2p.NodeID {
-	zone := s.cfg.Zone
+func (nw *network) coordinatorOrder(p store.Partition, serial bool) []p2p.NodeID {
+	zone := nw.cfg.Zone
 	if serial {
 		zone = ""
 	}
-	order := s.placement.Load().ring.Coordinators(p, zone)
-	slices.SortStableFunc(order, func(a, b p2p.NodeID) int { return one(!s.alive(a)) - one(!s.alive(b)) })
+	order := nw.placement.Load().ring.Coordinators(p, zone)
+	slices.SortStableFunc(order, func(a, b p2p.NodeID) int { return one(!nw.alive(a)) - one(!nw.alive(b)) })
 	return order
 }
 

@@ -28,7 +28,7 @@ func (s *Store) ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vect
 		order[0], order[at] = order[at], order[0]
 	}
 	out, err := job[unseen]{
-		s: s, op: OpScan, partition: p, order: order,
+		net: s.network, op: OpScan, partition: p, order: order,
 		local: func(ctx context.Context) (u unseen, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				u.rows, u.now, err = s.unseenLocal(p, r, seen)

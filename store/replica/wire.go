@@ -30,12 +30,12 @@ func must[T any](v T, err error) T {
 }
 
 // call sends a CBOR request and decodes the reply into out.
-func (s *Store) call(ctx context.Context, to p2p.NodeID, protocol string, in, out any) error {
+func (nw *network) call(ctx context.Context, to p2p.NodeID, protocol string, in, out any) error {
 	request, err := cbor.Marshal(in)
 	if err != nil {
 		return err
 	}
-	reply, err := s.links.Call(ctx, to, protocol, request)
+	reply, err := nw.links.Call(ctx, to, protocol, request)
 	if err != nil {
 		return localError(err)
 	}
@@ -47,18 +47,18 @@ func (s *Store) call(ctx context.Context, to p2p.NodeID, protocol string, in, ou
 
 // handle registers a handler of CBOR requests. It returns store.ErrUnavailable until this
 // node knows the ring.
-func handle[In, Out any](s *Store, protocol string, h func(context.Context, p2p.NodeID, In) (Out, error)) {
-	s.links.Handle(protocol, s.guarded(func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
-		if s.placement.Load() == nil {
+func handle[In, Out any](nw *network, protocol string, h func(context.Context, p2p.NodeID, In) (Out, error)) {
+	nw.links.Handle(protocol, nw.guarded(func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
+		if nw.placement.Load() == nil {
 			return nil, wire.ToRemote(store.ErrUnavailable)
 		}
 		var in In
 		if err := decoding.Unmarshal(request, &in); err != nil {
-			return nil, s.malformed(from, err)
+			return nil, nw.malformed(from, err)
 		}
 		out, err := h(ctx, from, in)
 		if errors.Is(err, wire.ErrMalformed) || errors.Is(err, causal.ErrMalformed) {
-			return nil, s.malformed(from, err)
+			return nil, nw.malformed(from, err)
 		}
 		if err != nil {
 			return nil, wire.ToRemote(err)

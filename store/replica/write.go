@@ -61,7 +61,7 @@ func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, che
 	err := errNoOwnerReachable
 	if s.anyOwner(p) {
 		receipt, err = job[store.Receipt]{
-			s: s, op: OpWrite, partition: p, order: order,
+			net: s.network, op: OpWrite, partition: p, order: order,
 			agreed:      d.Coordinator,
 			preferLocal: !d.Coordinator && (request == nil || s.Current(ctx, w.Mutations[0].Key.Slot) && s.cfg.Router.WritesHere()),
 			untimed:     durability != store.Default, // the time until there are enough copies says little about the coordinator
