@@ -79,22 +79,23 @@ const (
 
 // requestHintHolders asks more nodes to hold a delivery while owners are unreachable, so that a
 // write gets the requested number of copies. It reports whether it asked any new node.
-func (s *Store) requestHintHolders(d *delivery, missing int) bool {
-	chosen := s.chooseHintHolders(d, missing)
+func (rep *replicator) requestHintHolders(d *delivery, missing int) bool {
+	chosen := rep.chooseHintHolders(d, missing)
 	for _, peer := range chosen {
-		s.spawn(func() { s.askToHold(d, peer) })
+		rep.spawn(func() { rep.askToHold(d, peer) })
 	}
 	return len(chosen) > 0
 }
 
-func (s *Store) chooseHintHolders(d *delivery, missing int) []p2p.NodeID {
+func (rep *replicator) chooseHintHolders(d *delivery, missing int) []p2p.NodeID {
 	var able []p2p.NodeID
-	for _, m := range s.placement.Load().ring.View().Members() {
-		if m.State == ring.Active && m.Node != s.cfg.Self && s.alive(m.Node) && !slices.Contains(d.set.peers, m.Node) {
+	for _, m := range rep.placement.Load().ring.View().Members() {
+		isActivePeer := m.State == ring.Active && m.Node != rep.cfg.Self
+		if isActivePeer && rep.net.alive(m.Node) && !slices.Contains(d.set.peers, m.Node) {
 			able = append(able, m.Node)
 		}
 	}
-	able = s.ordered(OpWrite, able)
+	able = rep.net.ordered(OpWrite, able)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var chosen []p2p.NodeID
@@ -113,13 +114,13 @@ func (s *Store) chooseHintHolders(d *delivery, missing int) []p2p.NodeID {
 
 // askToHold asks one node to hold a delivery. If the node does not, the write is
 // acknowledged with fewer copies.
-func (s *Store) askToHold(d *delivery, peer p2p.NodeID) {
-	ctx, cancel := context.WithTimeout(s.ctx, maxAckTimeout)
+func (rep *replicator) askToHold(d *delivery, peer p2p.NodeID) {
+	ctx, cancel := context.WithTimeout(rep.ctx, maxAckTimeout)
 	defer cancel()
 	err := context.DeadlineExceeded
 	select {
 	case <-d.sealed:
-		_, err = s.links.Call(ctx, peer, protoHold, d.message)
+		_, err = rep.net.links.Call(ctx, peer, protoHold, d.message)
 	case <-ctx.Done():
 	}
 	d.mu.Lock()
@@ -128,7 +129,7 @@ func (s *Store) askToHold(d *delivery, peer p2p.NodeID) {
 		d.hintHolders[peer] = holding
 	} else {
 		d.hintHolders[peer] = refused
-		s.log.Debug("a peer did not store a hint", "peer", peer.Short(), "error", err)
+		rep.log.Debug("a peer did not store a hint", "peer", peer.Short(), "error", err)
 	}
 	d.wake()
 }

@@ -36,8 +36,8 @@ func TestUnreachableCoordinatorDoesNotDelayOtherAcks(t *testing.T) {
 		sent := make(chan []byte, 10)
 		links := relay.New(relay.Config{Transport: halfReachable{unreachable: "dark", sent: sent}})
 		b := &base{log: slog.New(slog.DiscardHandler)}
-		s := &Store{base: b, network: &network{base: b, links: links}}
-		s.acks, s.senders = acks{}, newSenders()
+		s := &Store{base: b, replicator: newReplicator(b, &network{base: b, links: links})}
+		s.acks = acks{}
 		s.ctx, s.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {
 			s.acks.add(ackTo{peer: "dark"}, number)

@@ -55,9 +55,9 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 		Namespace: "grapevine", Subsystem: "replica", Name: "unacknowledged_bytes",
 		Help: "Bytes of batches that some reachable owner has not acknowledged.",
 	}, func() float64 {
-		s.outbox.mu.Lock()
-		defer s.outbox.mu.Unlock()
-		return float64(s.outbox.bytes)
+		s.replicator.outbox.mu.Lock()
+		defer s.replicator.outbox.mu.Unlock()
+		return float64(s.replicator.outbox.bytes)
 	})
 	failing := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "grapevine", Subsystem: "replica", Name: "failed_links",

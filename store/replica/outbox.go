@@ -361,12 +361,26 @@ func (o *outbox) hasRoom() bool {
 	return o.bytes <= window
 }
 
+// replicator sends the writes that this node has coordinated to the other owners, and counts their copies.
+type replicator struct {
+	*base
+	net *network
+
+	outbox    *outbox        // set by Open, once the clock is loaded
+	throttled chan *delivery // wait for the window
+	senders   *senders
+}
+
+func newReplicator(b *base, net *network) *replicator {
+	return &replicator{base: b, net: net, throttled: make(chan *delivery, 16), senders: newSenders()}
+}
+
 // replicate passes the writes that this node coordinated to the senders, as one batch per owner set,
 // or to runThrottled if they have to wait. It sets their deliveries before the writers are
 // notified that they are durable.
-func (s *Store) replicate(group []work, span *watermark.Span) {
-	place := s.placement.Load()
-	start := func() batch { return batch{coordinator: s.cfg.Self, ring: place.ring.Digest()} }
+func (rep *replicator) replicate(group []work, span *watermark.Span) {
+	place := rep.placement.Load()
+	start := func() batch { return batch{coordinator: rep.cfg.Self, ring: place.ring.Digest()} }
 	var fresh []*delivery
 	for _, w := range group {
 		l, ok := w.(*localWrite)
@@ -377,33 +391,33 @@ func (s *Store) replicate(group []work, span *watermark.Span) {
 		if len(set.peers) == 0 {
 			continue
 		}
-		d, isNew := s.outbox.add(set, l, start)
+		d, isNew := rep.outbox.add(set, l, start)
 		l.delivery = d
 		if isNew {
 			d.span, fresh = span.Share(), append(fresh, d)
 		}
 	}
 	for _, d := range fresh {
-		if s.outbox.hasRoom() {
-			s.dispatch(d)
+		if rep.outbox.hasRoom() {
+			rep.dispatch(d)
 			continue
 		}
 		select {
-		case s.throttled <- d:
-		case <-s.ctx.Done():
+		case rep.throttled <- d:
+		case <-rep.ctx.Done():
 			return
 		}
 	}
 }
 
 // runThrottled sends deliveries in order, within the window.
-func (s *Store) runThrottled() {
+func (rep *replicator) runThrottled() {
 	for {
 		select {
-		case d := <-s.throttled:
-			s.outbox.waitWindow(s.ctx)
-			s.dispatch(d)
-		case <-s.ctx.Done():
+		case d := <-rep.throttled:
+			rep.outbox.waitWindow(rep.ctx)
+			rep.dispatch(d)
+		case <-rep.ctx.Done():
 			return
 		}
 	}

@@ -10,22 +10,22 @@ import (
 
 // runPusher sends batches again to the peers that have not acknowledged them in time. It
 // sleeps while nothing is pending.
-func (s *Store) runPusher() {
+func (rep *replicator) runPusher() {
 	var pushes sync.WaitGroup
 	defer pushes.Wait()
 	for {
 		select {
-		case <-s.outbox.kick:
-		case <-s.ctx.Done():
+		case <-rep.outbox.kick:
+		case <-rep.ctx.Done():
 			return
 		}
 		for {
-			late, again := s.outbox.overdue(time.Now(), s.alive)
+			late, again := rep.outbox.overdue(time.Now(), rep.net.alive)
 			if again == 0 {
 				break
 			}
-			s.pushAll(late, &pushes)
-			if !sleep(s.ctx, again) {
+			rep.pushAll(late, &pushes)
+			if !sleep(rep.ctx, again) {
 				return
 			}
 		}
@@ -35,34 +35,34 @@ func (s *Store) runPusher() {
 // pushAll starts to send late deliveries, to each peer separately, so that one that does
 // not answer delays no other. It skips peers to which an earlier push is still in
 // progress.
-func (s *Store) pushAll(late []*delivery, pushes *sync.WaitGroup) {
+func (rep *replicator) pushAll(late []*delivery, pushes *sync.WaitGroup) {
 	owed := map[p2p.NodeID][]*delivery{}
 	for _, d := range late {
-		for _, peer := range d.outstanding(s.alive) {
+		for _, peer := range d.outstanding(rep.net.alive) {
 			owed[peer] = append(owed[peer], d)
 		}
 	}
 	for peer, deliveries := range owed {
-		if s.outbox.beginPush(peer) {
+		if rep.outbox.beginPush(peer) {
 			pushes.Go(func() {
-				defer s.outbox.endPush(peer)
-				s.pushTo(peer, deliveries)
+				defer rep.outbox.endPush(peer)
+				rep.pushTo(peer, deliveries)
 			})
 		}
 	}
 }
 
-func (s *Store) pushTo(peer p2p.NodeID, deliveries []*delivery) {
-	group, ctx := groupWithLimit(s.ctx, pushers)
+func (rep *replicator) pushTo(peer p2p.NodeID, deliveries []*delivery) {
+	group, ctx := groupWithLimit(rep.ctx, pushers)
 	for _, d := range deliveries {
 		if ctx.Err() != nil {
 			break // a push has failed; the next round tries again
 		}
-		group.Go(func() error { return s.push(ctx, d, peer) })
+		group.Go(func() error { return rep.push(ctx, d, peer) })
 	}
 	if err := group.Wait(); err != nil {
-		s.senders.failed(peer, time.Now())
-		s.log.Debug("push failed", "peer", peer.Short(), "error", err)
+		rep.senders.failed(peer, time.Now())
+		rep.log.Debug("push failed", "peer", peer.Short(), "error", err)
 	}
 }
 
@@ -83,19 +83,19 @@ func (o *outbox) endPush(peer p2p.NodeID) {
 	delete(o.pushing, peer)
 }
 
-func (s *Store) push(ctx context.Context, d *delivery, peer p2p.NodeID) error {
+func (rep *replicator) push(ctx context.Context, d *delivery, peer p2p.NodeID) error {
 	if d.hasAck(peer) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxAckTimeout)
 	defer cancel()
-	s.metrics.pushed.Inc()
+	rep.metrics.pushed.Inc()
 	began := time.Now()
-	reply, err := s.links.Call(ctx, peer, protoPush, d.message)
+	reply, err := rep.net.links.Call(ctx, peer, protoPush, d.message)
 	if err != nil {
 		return localError(err)
 	}
 	lags := len(reply) != 1 || reply[0] != ackCopy
-	s.outbox.acked(d.batch.number, peer, lags, began, time.Now(), s.alive)
+	rep.outbox.acked(d.batch.number, peer, lags, began, time.Now(), rep.net.alive)
 	return nil
 }

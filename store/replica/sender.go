@@ -61,21 +61,21 @@ type envelope struct {
 
 // send queues an envelope, unless the queue is full. A busy node may delay it by up to patience.
 // The caller must be a goroutine that Close waits for.
-func (s *Store) send(to p2p.NodeID, e envelope, patience time.Duration) {
-	s.senders.mu.Lock()
-	defer s.senders.mu.Unlock()
-	c := s.senders.queues[to]
+func (rep *replicator) send(to p2p.NodeID, e envelope, patience time.Duration) {
+	rep.senders.mu.Lock()
+	defer rep.senders.mu.Unlock()
+	c := rep.senders.queues[to]
 	if c == nil {
 		c = &sender{urgent: make(chan struct{}, 1), timer: time.NewTimer(senderIdleTime)}
 		c.timer.Stop()
-		s.senders.queues[to] = c
-		s.done.Go(func() { s.runSender(to, c) })
+		rep.senders.queues[to] = c
+		rep.done.Go(func() { rep.runSender(to, c) })
 	}
 	if c.bytes < maxQueuedBytes {
 		c.queue, c.bytes = append(c.queue, e), c.bytes+len(e.message)+envelopeBytes
 	}
 	switch now := time.Now(); {
-	case patience == 0 || c.bytes >= bundleBytes || s.senders.pace.TokensAt(now) > busyBurst:
+	case patience == 0 || c.bytes >= bundleBytes || rep.senders.pace.TokensAt(now) > busyBurst:
 		c.wake()
 	case c.due.IsZero() || now.Add(patience).Before(c.due):
 		c.due = now.Add(patience)
@@ -95,11 +95,11 @@ func (c *sender) wake() {
 
 // requestFlush asks the other owners of a partition to send their delayed batches now. The request
 // is an empty acknowledgement.
-func (s *Store) requestFlush(p store.Partition) {
-	s.spawn(func() {
-		for _, peer := range s.placement.Load().sets[p].owners {
-			if s.alive(peer) {
-				s.send(peer, envelope{message: []byte{ackMark, ackCopy}}, 0)
+func (rep *replicator) requestFlush(p store.Partition) {
+	rep.spawn(func() {
+		for _, peer := range rep.placement.Load().sets[p].owners {
+			if rep.net.alive(peer) {
+				rep.send(peer, envelope{message: []byte{ackMark, ackCopy}}, 0)
 			}
 		}
 	})
@@ -129,7 +129,7 @@ func (c *senders) take(from *sender) []envelope {
 }
 
 // runSender sends envelopes in order.
-func (s *Store) runSender(to p2p.NodeID, c *sender) {
+func (rep *replicator) runSender(to p2p.NodeID, c *sender) {
 	rest := time.NewTicker(senderIdleTime)
 	defer rest.Stop()
 	for used := true; ; {
@@ -137,21 +137,21 @@ func (s *Store) runSender(to p2p.NodeID, c *sender) {
 		case <-c.urgent:
 		case <-c.timer.C:
 		case <-rest.C:
-			if !used && s.senders.retire(to) {
+			if !used && rep.senders.retire(to) {
 				return
 			}
 			used = false
 			continue
-		case <-s.ctx.Done():
+		case <-rep.ctx.Done():
 			return
 		}
 		used = true
-		for queue := s.senders.take(c); len(queue) > 0; {
+		for queue := rep.senders.take(c); len(queue) > 0; {
 			bundle, n := encodeBundle(queue)
-			s.senders.pace.Allow()
-			if err := s.links.Send(s.ctx, to, protoBundle, bundle); err != nil { // its batches will be pushed
-				s.log.Debug("a message was not sent", "peer", to.Short(), "error", err)
-				s.senders.failed(to, time.Now())
+			rep.senders.pace.Allow()
+			if err := rep.net.links.Send(rep.ctx, to, protoBundle, bundle); err != nil { // its batches will be pushed
+				rep.log.Debug("a message was not sent", "peer", to.Short(), "error", err)
+				rep.senders.failed(to, time.Now())
 			}
 			queue = queue[n:]
 		}
@@ -169,22 +169,27 @@ func (c *senders) retire(to p2p.NodeID) bool {
 }
 
 // dispatch seals a delivery and sends it to the reachable owners. The others catch up by anti-entropy.
-func (s *Store) dispatch(d *delivery) {
-	s.outbox.seal(d, time.Now())
-	s.metrics.published.Add(float64(len(d.message)))
+func (rep *replicator) dispatch(d *delivery) {
+	rep.outbox.seal(d, time.Now())
+	rep.metrics.published.Add(float64(len(d.message)))
 	fastest := d.set.fastest.Load()
 	for _, peer := range d.set.peers {
 		var patience time.Duration
 		switch {
-		case !s.alive(peer):
+		case !rep.net.alive(peer):
 			continue
 		case d.urgency == background:
 			patience = backgroundLinger
-		case d.urgency == onePeer && fastest != nil && peer != *fastest && !s.outbox.isSlow(*fastest) && s.alive(*fastest):
+		case d.urgency == onePeer && fastest != nil && peer != *fastest && rep.reliesOn(*fastest):
 			patience = linger
 		}
-		s.send(peer, envelope{d.message, d}, patience)
+		rep.send(peer, envelope{d.message, d}, patience)
 	}
+}
+
+// reliesOn reports whether a peer is likely to acknowledge a write first again, so that the other copies can wait.
+func (rep *replicator) reliesOn(fastest p2p.NodeID) bool {
+	return !rep.outbox.isSlow(fastest) && rep.net.alive(fastest)
 }
 
 // failedLately reports whether a message to a peer has failed within avoidTime.

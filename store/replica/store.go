@@ -123,6 +123,7 @@ type Store struct {
 	*base
 	*localCopies
 	*network
+	*replicator
 
 	clock *hlc.Clock
 
@@ -144,10 +145,7 @@ type Store struct {
 	lackedSpace   atomic.Pointer[time.Time] // when a commit last failed with ErrNoSpace
 	keyFilter     keyFilter
 	spare         *engineBatch // the previous engine batch, whose memory the next one reuses
-	outbox        *outbox
-	throttled     chan *delivery
 	acks          acks
-	senders       *senders
 	vectorQueries vectorQueries
 	kicks         kickQueue
 	syncing       syncing
@@ -178,7 +176,7 @@ func Open(cfg Config) (*Store, error) {
 	}
 	s.network.openLinks()
 	s.metrics = newMetrics(cfg.Metrics, s)
-	s.outbox = newOutbox(uint64(s.clock.Now()))
+	s.replicator.outbox = newOutbox(uint64(s.clock.Now()))
 	var err error
 	s.membership, err = membership.Open(s.ctx, membership.Config{
 		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge,
@@ -202,9 +200,9 @@ func Open(cfg Config) (*Store, error) {
 // start starts the goroutines that run until Close.
 func (s *Store) start() {
 	s.done.Go(s.runApplier)
-	s.done.Go(s.runThrottled)
-	s.done.Go(s.runPusher)
-	s.done.Go(func() { s.network.runWatch(s.outbox.recheck) })
+	s.done.Go(s.replicator.runThrottled)
+	s.done.Go(s.replicator.runPusher)
+	s.done.Go(func() { s.network.runWatch(s.replicator.outbox.recheck) })
 	s.done.Go(s.runSync)
 	s.done.Go(s.runMembership)
 	s.done.Go(s.runProof)
@@ -218,8 +216,7 @@ func (s *Store) start() {
 func newStore(cfg Config) *Store {
 	b, kicks := newBase(cfg), make(kickQueue, 64)
 	s := &Store{
-		base:      b,
-		throttled: make(chan *delivery, 16), senders: newSenders(),
+		base:       b,
 		watermarks: watermark.New(cfg.Now),
 		queue:      make(chan queued, queueLen), room: semaphore.NewWeighted(queueBytes), acks: acks{},
 		kicks:         kicks,
@@ -228,6 +225,7 @@ func newStore(cfg Config) *Store {
 	s.changeLog = &changeLog{base: b}
 	s.localCopies = newLocalCopies(b, s.changeLog, kicks)
 	s.network = newNetwork(b, s.localCopies, kicks)
+	s.replicator = newReplicator(b, s.network)
 	return s
 }
 

@@ -235,8 +235,10 @@ func (s *Store) confirm(ctx context.Context, p store.Partition, dot causal.Dot, 
 }
 
 // waitCopies waits until the write has the requested number of durable copies.
-func (s *Store) waitCopies(ctx context.Context, receipt store.Receipt, d *delivery, durability int) (store.Receipt, error) {
-	wanted := s.wantedCopies(durability)
+func (rep *replicator) waitCopies(
+	ctx context.Context, receipt store.Receipt, d *delivery, durability int,
+) (store.Receipt, error) {
+	wanted := rep.wantedCopies(durability)
 	if d == nil { // this node is the only owner
 		return receipt, enough(receipt.Copies, wanted, durability)
 	}
@@ -248,13 +250,13 @@ func (s *Store) waitCopies(ctx context.Context, receipt store.Receipt, d *delive
 	var deadline <-chan time.Time
 	began := time.Now()
 	for {
-		have, possible, progress := d.copies(s.alive, ownersOnly)
+		have, possible, progress := d.copies(rep.net.alive, ownersOnly)
 		receipt.Copies = have
 		if ownersOnly && possible < min(wanted, defaultCopies) { // it must not be less durable than an ordinary write
-			receipt, _ = s.waitCopies(ctx, receipt, d, store.Default)
+			receipt, _ = rep.waitCopies(ctx, receipt, d, store.Default)
 			return receipt, store.ErrDurability
 		}
-		requested := possible < wanted && !ownersOnly && s.requestHintHolders(d, wanted-possible)
+		requested := possible < wanted && !ownersOnly && rep.requestHintHolders(d, wanted-possible)
 		if have >= wanted || have >= possible && !requested { // nothing to wait for
 			return receipt, enough(have, wanted, durability)
 		}
@@ -275,8 +277,8 @@ func (s *Store) waitCopies(ctx context.Context, receipt store.Receipt, d *delive
 	}
 }
 
-func (s *Store) wantedCopies(durability int) int {
-	copies := s.placement.Load().ring.Copies()
+func (rep *replicator) wantedCopies(durability int) int {
+	copies := rep.placement.Load().ring.Copies()
 	switch durability {
 	case store.Default:
 		return min(defaultCopies, copies)
