@@ -221,7 +221,7 @@ func (m batchRead[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err
 	}
 	if m.caches(ctx, qs) {
 		as, err = m.fill(qs, func(reads []store.Read) ([]rowcache.Result, error) {
-			return m.s.subscriber.FillLocal(streamHost{m.s}, reads)
+			return m.s.subscriber.FillLocal(streamHost{m.s.changeStream}, reads)
 		})
 	} else {
 		as, err = m.local(m.s.localCopies, qs)

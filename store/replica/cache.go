@@ -12,10 +12,10 @@ import (
 const defaultCacheBytes = 32 << 20
 
 // CacheStats returns the statistics of the row cache.
-func (s *Store) CacheStats() store.CacheStats { return s.cache.Stats() }
+func (cs *changeStream) CacheStats() store.CacheStats { return cs.cache.Stats() }
 
 // CacheFull reports whether the row cache has had to evict rows.
-func (s *Store) CacheFull() bool { return s.cache.Full() }
+func (cs *changeStream) CacheFull() bool { return cs.cache.Full() }
 
 // eachUsable calls fn for each of n slots, in any order, with the reason why the request may use cached
 // rows of it, if there is one. slot returns false for rows that are never cached. It waits for all
@@ -125,15 +125,15 @@ func includes(r, other store.Read) bool {
 // afterWrite runs after a write that this node requested. It makes this node's next reads of the
 // partition renew their lease first. For a write to all owners, it also waits until no node serves
 // the old rows from its cache.
-func (s *Store) afterWrite(ctx context.Context, p store.Partition, w store.Write, receipt store.Receipt) {
+func (cs *changeStream) afterWrite(ctx context.Context, p store.Partition, w store.Write, receipt store.Receipt) {
 	r := store.RequestOf(ctx)
 	if r == nil {
 		return
 	}
-	if r.Brief && !s.stores(p) {
-		s.subscriber.Wrote(p)
+	if r.Brief && !cs.stores(p) {
+		cs.subscriber.Wrote(p)
 	}
 	if r.Durability == store.All && !receipt.Flushed {
-		s.flushOwners(ctx, p, s.cachedGroups(w))
+		cs.flushOwners(ctx, p, cs.cachedGroups(w))
 	}
 }

@@ -15,9 +15,9 @@ import (
 )
 
 // cachedGroups returns the row groups of a write that nodes may cache.
-func (s *Store) cachedGroups(w store.Write) (groups []stream.Group) {
+func (cs *changeStream) cachedGroups(w store.Write) (groups []stream.Group) {
 	for _, m := range w.Mutations {
-		if s.cfg.Cached(m.Key.Family) {
+		if cs.cfg.Cached(m.Key.Family) {
 			groups = append(groups, stream.GroupOf(m.Key))
 		}
 	}
@@ -70,20 +70,20 @@ func (s *Store) waitCopiesAndFlush(ctx context.Context, receipt store.Receipt, d
 
 // flushOwners waits until every node that may cache the row groups either has all changes known to the
 // partition's reachable owners, or has stopped using its cache.
-func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []stream.Group) {
+func (cs *changeStream) flushOwners(ctx context.Context, p store.Partition, groups []stream.Group) {
 	if len(groups) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, stream.LeaseTime)
 	defer cancel()
 	var owners sync.WaitGroup
-	for _, owner := range s.placement.Load().ring.Owners(p) {
+	for _, owner := range cs.placement.Load().ring.Owners(p) {
 		switch {
-		case owner == s.cfg.Self:
-			owners.Go(func() { _, _ = s.publisher.HandleFlush(ctx, owner, groups) })
-		case s.alive(owner):
+		case owner == cs.cfg.Self:
+			owners.Go(func() { _, _ = cs.publisher.HandleFlush(ctx, owner, groups) })
+		case cs.net.alive(owner):
 			// If the owner fails, its subscribers' leases expire.
-			owners.Go(func() { _ = s.call(ctx, owner, protoFlush, groups, new(struct{})) })
+			owners.Go(func() { _ = cs.net.call(ctx, owner, protoFlush, groups, new(struct{})) })
 		}
 	}
 	owners.Wait()

@@ -19,11 +19,8 @@ import (
 	"grapevine/store"
 	"grapevine/store/index"
 	"grapevine/store/replica/internal/membership"
-	"grapevine/store/replica/internal/stream"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
-	"grapevine/store/rowcache"
-	"grapevine/store/watermark"
 )
 
 // Config configures a Store. All fields without a stated default are required.
@@ -124,6 +121,7 @@ type Store struct {
 	*localCopies
 	*network
 	*replicator
+	*changeStream
 
 	clock *hlc.Clock
 
@@ -134,11 +132,6 @@ type Store struct {
 
 	*changeLog
 	membership *membership.Manager
-	cache      *rowcache.Cache
-	subscriber *stream.Subscriber
-	publisher  *stream.Publisher
-	watermarks *watermark.Watermarks
-	record     stream.Record // scratch memory of the applier
 
 	queue         chan queued
 	room          *semaphore.Weighted
@@ -171,7 +164,8 @@ func Open(cfg Config) (*Store, error) {
 	if err := cmp.Or(s.changeLog.load(), s.engine.View(s.localCopies.loadIndexProgress)); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
-	if err := s.openStream(); err != nil {
+	isNewDisk := s.identity.now().proven
+	if err := s.changeStream.openStream(isNewDisk); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
 	s.network.openLinks()
@@ -185,7 +179,7 @@ func Open(cfg Config) (*Store, error) {
 		Finalized: cfg.Finalized,
 	})
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("replica: %w", err), s.network.links.Close(), s.publisher.Close())
+		return nil, errors.Join(fmt.Errorf("replica: %w", err), s.network.links.Close(), s.changeStream.publisher.Close())
 	}
 	s.network.membership = s.membership
 	s.register()
@@ -208,7 +202,7 @@ func (s *Store) start() {
 	s.done.Go(s.runProof)
 	s.done.Go(s.runMaintenance)
 	s.done.Go(s.localCopies.runHeartbeat)
-	s.done.Go(s.runWatermarks)
+	s.done.Go(s.changeStream.runWatermarks)
 	s.done.Go(s.runIndexBuild)
 }
 
@@ -216,9 +210,8 @@ func (s *Store) start() {
 func newStore(cfg Config) *Store {
 	b, kicks := newBase(cfg), make(kickQueue, 64)
 	s := &Store{
-		base:       b,
-		watermarks: watermark.New(cfg.Now),
-		queue:      make(chan queued, queueLen), room: semaphore.NewWeighted(queueBytes), acks: acks{},
+		base:  b,
+		queue: make(chan queued, queueLen), room: semaphore.NewWeighted(queueBytes), acks: acks{},
 		kicks:         kicks,
 		vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
 	}
@@ -226,6 +219,8 @@ func newStore(cfg Config) *Store {
 	s.localCopies = newLocalCopies(b, s.changeLog, kicks)
 	s.network = newNetwork(b, s.localCopies, kicks)
 	s.replicator = newReplicator(b, s.network)
+	s.changeStream = newChangeStream(b, s.localCopies, s.network)
+	s.changeStream.await = s.awaitDemands
 	return s
 }
 
@@ -283,7 +278,10 @@ func (s *Store) Close() error {
 	s.cancel()
 	s.done.Wait()
 	s.recordStop()
-	return errors.Join(s.subscriber.Close(), s.publisher.Close(), s.network.links.Close(), s.membership.Close())
+	return errors.Join(
+		s.changeStream.subscriber.Close(), s.changeStream.publisher.Close(),
+		s.network.links.Close(), s.membership.Close(),
+	)
 }
 
 // Replica returns the current incarnation of this node's disk.
@@ -310,11 +308,11 @@ func (s *Store) register() {
 	handle(nw, protoCompare, s.handleCompare)
 	handle(nw, protoRead, unlessDraining(nw, s.handleRead))
 	handle(nw, protoLookup, unlessDraining(nw, s.handleLookup))
-	handle(nw, protoRenew, unlessDraining(nw, s.publisher.HandleRenew))
-	handle(nw, protoFill, unlessDraining(nw, s.handleFill))
-	handle(nw, protoWatermark, s.handleWatermark)
-	handle(nw, protoDeliver, s.subscriber.HandleDeliver)
-	handle(nw, protoFlush, s.publisher.HandleFlush)
+	handle(nw, protoRenew, unlessDraining(nw, s.changeStream.publisher.HandleRenew))
+	handle(nw, protoFill, unlessDraining(nw, s.changeStream.handleFill))
+	handle(nw, protoWatermark, s.changeStream.handleWatermark)
+	handle(nw, protoDeliver, s.changeStream.subscriber.HandleDeliver)
+	handle(nw, protoFlush, s.changeStream.publisher.HandleFlush)
 	handle(nw, protoFlushAfter, s.handleFlushAfter)
 	handle(nw, protoWrite, unlessDraining(nw, s.handleWrite))
 	handle(nw, protoWrites, unlessDraining(nw, s.handleWrites))

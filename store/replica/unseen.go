@@ -24,7 +24,8 @@ func (s *Store) ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vect
 	}
 	order := s.orderFor(OpScan, p)
 	// Another owner may still lack a write that the listener has already been told of.
-	if at := slices.Index(order, s.subscriber.Source(p)); at > 0 && !s.stores(p) && (streamHost{s}).Healthy(order[at]) {
+	at := slices.Index(order, s.subscriber.Source(p))
+	if at > 0 && !s.stores(p) && (streamHost{s.changeStream}).Healthy(order[at]) {
 		order[0], order[at] = order[at], order[0]
 	}
 	out, err := job[unseen]{

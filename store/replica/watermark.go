@@ -24,34 +24,36 @@ type watermarkReply struct {
 }
 
 // Watermarks returns the watermarks of lists. They count on fan-out to call TakeLogged.
-func (s *Store) Watermarks() *watermark.Watermarks { return s.watermarks }
+func (cs *changeStream) Watermarks() *watermark.Watermarks { return cs.watermarks }
 
-func (s *Store) handleWatermark(_ context.Context, _ p2p.NodeID, request watermarkRequest) (watermarkReply, error) {
-	report := s.watermarks.Report(request.Since) // first, so that the changes include all that it reports as done
-	return watermarkReply{report, s.publisher.After(request.Position)}, nil
+func (cs *changeStream) handleWatermark(
+	_ context.Context, _ p2p.NodeID, request watermarkRequest,
+) (watermarkReply, error) {
+	report := cs.watermarks.Report(request.Since) // first, so that the changes include all that it reports as done
+	return watermarkReply{report, cs.publisher.After(request.Position)}, nil
 }
 
 // silenceTime is how long a peer that has not sent its report in time, or is not serving, is not asked.
 const silenceTime = 2 * time.Second
 
 // runWatermarks asks all reachable peers in each round, since edge nodes choose IDs too.
-func (s *Store) runWatermarks() {
+func (cs *changeStream) runWatermarks() {
 	var mu sync.Mutex
 	silent := map[p2p.NodeID]time.Time{}
-	s.watermarks.Run(s.ctx, func(ctx context.Context, since int64) (round watermark.Round) {
+	cs.watermarks.Run(cs.ctx, func(ctx context.Context, since int64) (round watermark.Round) {
 		var calls sync.WaitGroup
 		defer calls.Wait()
 		mu.Lock()
 		defer mu.Unlock()
-		place := s.Ring()
-		for _, m := range s.cfg.Members.Members() {
-			if place == nil || m.ID == s.cfg.Self || !s.alive(m.ID) || time.Since(silent[m.ID]) < silenceTime {
+		place := cs.Ring()
+		for _, m := range cs.cfg.Members.Members() {
+			if place == nil || m.ID == cs.cfg.Self || !cs.net.alive(m.ID) || time.Since(silent[m.ID]) < silenceTime {
 				continue
 			}
-			round.CrossesZones = round.CrossesZones || m.Edge || s.cfg.Edge || place.Zone(m.ID) != s.cfg.Zone
+			round.CrossesZones = round.CrossesZones || m.Edge || cs.cfg.Edge || place.Zone(m.ID) != cs.cfg.Zone
 			calls.Go(func() {
 				began := time.Now()
-				report, err := s.askReport(ctx, m.ID, since)
+				report, err := cs.askReport(ctx, m.ID, since)
 				mu.Lock()
 				defer mu.Unlock()
 				if delete(silent, m.ID); err == nil {
@@ -65,12 +67,12 @@ func (s *Store) runWatermarks() {
 	})
 }
 
-func (s *Store) askReport(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {
+func (cs *changeStream) askReport(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {
 	var reply watermarkReply
-	request := watermarkRequest{since, s.subscriber.Position(peer)}
-	err := s.attempt(ctx, peer, protoWatermark, request, &reply)
-	if err == nil && s.subscriber.Follows(peer) {
-		_, err = s.subscriber.HandleDeliver(ctx, peer, reply.Changes)
+	request := watermarkRequest{since, cs.subscriber.Position(peer)}
+	err := cs.net.attempt(ctx, peer, protoWatermark, request, &reply)
+	if err == nil && cs.subscriber.Follows(peer) {
+		_, err = cs.subscriber.HandleDeliver(ctx, peer, reply.Changes)
 	}
 	return reply.Report, err
 }
