@@ -4,12 +4,47 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
+	"grapevine/crdt/hlc"
 	"grapevine/store"
 	"grapevine/store/fault"
 	"grapevine/store/watermark"
 )
+
+// applier is the only writer of rows. It commits the work that the other parts and the peers queue, and then passes the
+// changes to the stream and to the other owners.
+type applier struct {
+	*base
+	copies     *localCopies
+	net        *network
+	replicator *replicator
+	stream     *changeStream
+
+	identity identities
+	clock    *hlc.Clock
+
+	queue       chan queued
+	room        *semaphore.Weighted
+	lackedSpace atomic.Pointer[time.Time] // when a commit last failed with ErrNoSpace
+	lastLocal   atomic.Int64              // time from the start to the last client write coordinated here
+	pauses      pauses
+
+	// Only the applier's goroutine uses these, once the partitions are loaded.
+	keyFilter keyFilter
+	spare     *engineBatch // the previous engine batch, whose memory the next one reuses
+	acks      acks
+}
+
+func newApplier(b *base, copies *localCopies, net *network, rep *replicator, cs *changeStream) *applier {
+	return &applier{
+		base: b, copies: copies, net: net, replicator: rep, stream: cs,
+		queue: make(chan queued, queueLen), room: semaphore.NewWeighted(queueBytes), acks: acks{},
+	}
+}
 
 // work is a change to the engine. The applier calls its methods in this order.
 type work interface {
@@ -34,38 +69,38 @@ type queued struct {
 }
 
 // taken records how long queued work has waited, and returns the work.
-func (s *Store) taken(q queued) work {
-	s.metrics.waited.Observe(time.Since(q.since).Seconds())
+func (ap *applier) taken(q queued) work {
+	ap.metrics.waited.Observe(time.Since(q.since).Seconds())
 	return q.work
 }
 
 // submit queues work. It waits for space until ctx ends, and then returns ErrOverloaded.
 // The finish method of queued work is always called, with an error if the store closes.
-func (s *Store) submit(ctx context.Context, w work) error {
+func (ap *applier) submit(ctx context.Context, w work) error {
 	brought := queued{w, time.Now()}
 	// Waiting on ctx may allocate a timer, so only wait if the queue has no space.
-	if ctx.Err() != nil || !s.room.TryAcquire(w.size()) && s.room.Acquire(ctx, w.size()) != nil {
+	if ctx.Err() != nil || !ap.room.TryAcquire(w.size()) && ap.room.Acquire(ctx, w.size()) != nil {
 		return store.ErrOverloaded
 	}
-	s.submitting.RLock()
-	defer s.submitting.RUnlock()
-	if s.ctx.Err() != nil { // the applier may have ended, and would not process the work
-		s.room.Release(w.size())
+	ap.submitting.RLock()
+	defer ap.submitting.RUnlock()
+	if ap.ctx.Err() != nil { // the applier may have ended, and would not process the work
+		ap.room.Release(w.size())
 		return store.ErrEngineClosed
 	}
 	select {
-	case s.queue <- brought:
+	case ap.queue <- brought:
 		return nil
 	default:
 	}
 	select {
-	case s.queue <- brought:
+	case ap.queue <- brought:
 		return nil
 	case <-ctx.Done():
-		s.room.Release(w.size())
+		ap.room.Release(w.size())
 		return store.ErrOverloaded
-	case <-s.ctx.Done():
-		s.room.Release(w.size())
+	case <-ap.ctx.Done():
+		ap.room.Release(w.size())
 		return store.ErrEngineClosed
 	}
 }
@@ -82,18 +117,18 @@ func (b *base) spawn(fn func()) {
 
 // runApplier is the only writer of rows. While one commit is synced, the next group of
 // work accumulates: the slower the disk, the larger the groups.
-func (s *Store) runApplier() {
+func (ap *applier) runApplier() {
 	for size, usual := 0, 0.0; ; usual += (float64(size) - usual) / 8 {
 		select {
-		case w := <-s.queue:
-			if usual > sharedGroup && s.cfg.Yield != nil {
-				s.gather()
+		case w := <-ap.queue:
+			if usual > sharedGroup && ap.cfg.Yield != nil {
+				ap.gather()
 			} else if size > 1 {
 				runtime.Gosched() // runnable goroutines may queue more
 			}
-			size = s.applyGroup(s.taken(w))
-		case <-s.ctx.Done():
-			s.refuseQueued()
+			size = ap.applyGroup(ap.taken(w))
+		case <-ap.ctx.Done():
+			ap.refuseQueued()
 			return
 		}
 	}
@@ -109,27 +144,27 @@ const (
 // gather yields the CPU for as long as the queue keeps growing. When cores are scarce, the OS
 // scheduler favours the applier, which mostly sleeps, and that makes its groups small. Unlike a
 // timer, gather returns immediately if a core is free.
-func (s *Store) gather() {
+func (ap *applier) gather() {
 	for range maxYields {
-		before := len(s.queue)
+		before := len(ap.queue)
 		if before >= largeGroup {
 			return
 		}
-		s.cfg.Yield()
-		if runtime.Gosched(); len(s.queue) == before {
+		ap.cfg.Yield()
+		if runtime.Gosched(); len(ap.queue) == before {
 			return
 		}
 	}
 }
 
 // refuseQueued refuses all queued work, after making sure that no more can be queued.
-func (s *Store) refuseQueued() {
-	s.submitting.Lock()
-	defer s.submitting.Unlock()
+func (ap *applier) refuseQueued() {
+	ap.submitting.Lock()
+	defer ap.submitting.Unlock()
 	for {
 		select {
-		case w := <-s.queue:
-			s.room.Release(w.size())
+		case w := <-ap.queue:
+			ap.room.Release(w.size())
 			w.finish(store.ErrEngineClosed)
 		default:
 			return
@@ -137,17 +172,18 @@ func (s *Store) refuseQueued() {
 	}
 }
 
-func (s *Store) applyGroup(first work) (size int) {
-	if s.clock.Rewind() {
-		s.log.Warn("earlier writes of this node are dated in the future, because its clock was ahead; new ones get the current time")
+func (ap *applier) applyGroup(first work) (size int) {
+	if ap.clock.Rewind() {
+		ap.log.Warn("earlier writes of this node are dated in the future, because its clock was ahead; " +
+			"new ones get the current time")
 	}
-	span := s.watermarks.Begin(watermark.Replicating)
+	span := ap.stream.watermarks.Begin(watermark.Replicating)
 	defer span.End()
 	group := []work{first}
-	err := s.inEngineBatch(func(eb *engineBatch) error {
+	err := ap.inEngineBatch(func(eb *engineBatch) error {
 		err := first.add(eb)
 		for err == nil {
-			w := s.nextWork(eb)
+			w := ap.nextWork(eb)
 			if w == nil {
 				break
 			}
@@ -159,19 +195,19 @@ func (s *Store) applyGroup(first work) (size int) {
 	if err != nil && (len(group) > 1 || errors.Is(err, store.ErrBatchTooLarge)) {
 		// A single item may have caused the failure, or the group may be larger than estimated.
 		for _, w := range group {
-			s.finishGroup([]work{w}, s.applyAlone(w), span)
+			ap.finishGroup([]work{w}, ap.applyAlone(w), span)
 		}
 	} else {
-		s.finishGroup(group, err, span)
+		ap.finishGroup(group, err, span)
 	}
-	s.flushAcks()
+	ap.flushAcks()
 	return len(group)
 }
 
 // applyAlone commits one work item, in parts if necessary: small changes to large rows need a large
 // batch.
-func (s *Store) applyAlone(w work) error {
-	err := s.inEngineBatch(w.add)
+func (ap *applier) applyAlone(w work) error {
+	err := ap.inEngineBatch(w.add)
 	whole, ok := w.(interface {
 		parts() []func(*engineBatch) error
 	})
@@ -179,7 +215,7 @@ func (s *Store) applyAlone(w work) error {
 		return err
 	}
 	for _, part := range whole.parts() {
-		if err := s.inEngineBatch(part); err != nil {
+		if err := ap.inEngineBatch(part); err != nil {
 			return err
 		}
 	}
@@ -187,10 +223,10 @@ func (s *Store) applyAlone(w work) error {
 }
 
 // inEngineBatch runs fn on an engine batch over a snapshot and commits it.
-func (s *Store) inEngineBatch(fn func(*engineBatch) error) error {
+func (ap *applier) inEngineBatch(fn func(*engineBatch) error) error {
 	var eb *engineBatch
-	err := s.engine.View(func(snapshot store.Snapshot) error {
-		eb = s.newEngineBatch(snapshot)
+	err := ap.engine.View(func(snapshot store.Snapshot) error {
+		eb = ap.newEngineBatch(snapshot)
 		defer func() { eb.snapshot = nil }() // eb outlives the snapshot
 		if err := fn(eb); err != nil {
 			return err
@@ -200,33 +236,39 @@ func (s *Store) inEngineBatch(fn func(*engineBatch) error) error {
 	if err != nil {
 		return err
 	}
-	return s.commit(eb)
+	return ap.commit(eb)
 }
 
 // finishGroup replicates the committed writes and notifies all waiting callers.
-func (s *Store) finishGroup(group []work, err error, span *watermark.Span) {
+func (ap *applier) finishGroup(group []work, err error, span *watermark.Span) {
 	if errors.Is(err, store.ErrNoSpace) {
-		s.lackedSpace.Store(new(time.Now()))
-		s.markMissedWrites(group)
+		ap.lackedSpace.Store(new(time.Now()))
+		ap.markMissedWrites(group)
 	} else if err != nil {
-		s.log.Error("commit failed", "error", err, "work", len(group))
+		ap.log.Error("commit failed", "error", err, "work", len(group))
 	}
 	if err == nil {
-		s.notifyCoordinated(group)
-		s.replicate(group, span)
+		ap.notifyCoordinated(group)
+		ap.replicator.replicate(group, span)
 	}
 	for _, w := range group {
-		s.room.Release(w.size())
+		ap.room.Release(w.size())
 		w.finish(err)
 	}
+}
+
+// lackedSpaceWithin reports whether a commit has failed that recently because the disk was full.
+func (ap *applier) lackedSpaceWithin(d time.Duration) bool {
+	refused := ap.lackedSpace.Load()
+	return refused != nil && time.Since(*refused) < d
 }
 
 // markMissedWrites stops reads from partitions whose writes this node could not store
 // because its disk is full. Other owners serve them until there is space and anti-entropy
 // has fetched the missed writes.
-func (s *Store) markMissedWrites(group []work) {
+func (ap *applier) markMissedWrites(group []work) {
 	missed := func(id store.Partition) {
-		if p := s.partitions[id]; p.ready() {
+		if p := ap.partitions[id]; p.ready() {
 			p.fallBehind()
 		}
 	}
@@ -243,26 +285,26 @@ func (s *Store) markMissedWrites(group []work) {
 }
 
 // notifyCoordinated passes the writes that this node coordinated to Config.Coordinated.
-func (s *Store) notifyCoordinated(group []work) {
-	if s.cfg.Coordinated == nil {
+func (ap *applier) notifyCoordinated(group []work) {
+	if ap.cfg.Coordinated == nil {
 		return
 	}
 	for _, w := range group {
 		if l, ok := w.(*localWrite); ok && l.err == nil && len(l.delta.rows) > 0 {
-			s.cfg.Coordinated(l.partition, l.delta.dot, l.delta.rows)
+			ap.cfg.Coordinated(l.partition, l.delta.dot, l.delta.rows)
 		}
 	}
 }
 
 // nextWork returns more work for the engine batch, or nil if the engine batch is full or
 // the queue is empty.
-func (s *Store) nextWork(eb *engineBatch) work {
+func (ap *applier) nextWork(eb *engineBatch) work {
 	if eb.size() > maxCommit*5/8 { // a large write or a page takes a third of a batch
 		return nil
 	}
 	select {
-	case w := <-s.queue:
-		return s.taken(w)
+	case w := <-ap.queue:
+		return ap.taken(w)
 	default:
 		return nil
 	}
@@ -270,36 +312,36 @@ func (s *Store) nextWork(eb *engineBatch) work {
 
 // commit makes the engine batch durable and then visible. It invalidates caches before it updates
 // the vectors, so that a reader that sees a dot cannot get a cached value from before that write.
-func (s *Store) commit(eb *engineBatch) error {
-	if err := eb.finish(s.changes.Last()); err != nil || len(eb.out.Ops) == 0 {
+func (ap *applier) commit(eb *engineBatch) error {
+	if err := eb.finish(ap.copies.changes.Last()); err != nil || len(eb.out.Ops) == 0 {
 		return err
 	}
 	// A commit must not be cancelled halfway, since it must be known whether its dots were used.
-	ctx := context.WithoutCancel(s.ctx)
+	ctx := context.WithoutCancel(ap.ctx)
 	if fault.AckBeforeFsync.IsOn() {
-		s.done.Go(func() { _ = s.engine.Commit(ctx, &eb.out) })
-	} else if err := s.engine.Commit(ctx, &eb.out); err != nil {
+		ap.done.Go(func() { _ = ap.engine.Commit(ctx, &eb.out) })
+	} else if err := ap.engine.Commit(ctx, &eb.out); err != nil {
 		return err
 	}
-	s.spread(eb)
-	s.settleEngineBatch(eb)
+	ap.stream.spread(eb)
+	ap.settleEngineBatch(eb)
 	if n := len(eb.changes); n > 0 {
-		s.metrics.applied.Add(float64(n))
-		s.changes.committed(eb.changes)
-		s.watermarks.Logged() // before fan-out is woken
-		s.changes.appended.notify(eb.changes)
-		s.applied.broadcast()
+		ap.metrics.applied.Add(float64(n))
+		ap.copies.changes.committed(eb.changes)
+		ap.stream.watermarks.Logged() // before fan-out is woken
+		ap.copies.changes.appended.notify(eb.changes)
+		ap.copies.applied.broadcast()
 	}
 	return nil
 }
 
 // settleEngineBatch updates the in-memory state after an engine batch has become durable.
-func (s *Store) settleEngineBatch(eb *engineBatch) {
+func (ap *applier) settleEngineBatch(eb *engineBatch) {
 	now := time.Now()
 	for _, p := range eb.used {
-		s.partitions[p].add(&eb.parts[p], now)
+		ap.partitions[p].add(&eb.parts[p], now)
 	}
-	s.indexProgress.Store(eb.indexProgress)
+	ap.copies.indexProgress.Store(eb.indexProgress)
 	for _, then := range eb.then {
 		then()
 	}

@@ -68,14 +68,14 @@ func TestSmallEditsOfLargeRowsAreApplied(t *testing.T) {
 func TestApplierYieldsOnlyWhileQueueGrows(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ brought, want int }{{0, 1}, {1, maxYields}, {largeGroup / 2, 2}} {
-		s, yields := &Store{base: &base{}, queue: make(chan queued, queueLen)}, 0
-		s.cfg.Yield = func() {
+		ap, yields := &applier{base: &base{}, queue: make(chan queued, queueLen)}, 0
+		ap.cfg.Yield = func() {
 			yields++
 			for range c.brought {
-				s.queue <- queued{}
+				ap.queue <- queued{}
 			}
 		}
-		if s.gather(); yields != c.want {
+		if ap.gather(); yields != c.want {
 			t.Errorf("it gave way %d times for %d writes each, want %d", yields, c.brought, c.want)
 		}
 	}

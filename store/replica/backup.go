@@ -113,8 +113,8 @@ func (eb *engineBatch) restore(p store.Partition, step backup.Step) (delta, erro
 	if err != nil || len(rows) == 0 {
 		return delta{partition: p}, err
 	}
-	eb.s.clock.Observe(newest) // so that later writes get later timestamps
-	d := delta{partition: p, dot: dot, time: eb.s.clock.Now(), rows: rows}
+	eb.ap.clock.Observe(newest) // so that later writes get later timestamps
+	d := delta{partition: p, dot: dot, time: eb.ap.clock.Now(), rows: rows}
 	eb.clock = d.time
 	return d, eb.apply(&d)
 }

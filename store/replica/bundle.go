@@ -56,47 +56,47 @@ func decodeBundle(b []byte) (parts [][]byte, awaited bool, err error) {
 }
 
 // handleBundle decodes all batches before it queues the first, so that they share a commit.
-func (s *Store) handleBundle(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+func (ap *applier) handleBundle(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 	parts, awaited, err := decodeBundle(message)
 	if err != nil {
-		return nil, s.malformed(from, err)
+		return nil, ap.net.malformed(from, err)
 	}
 	batches, bytes := make([]*batch, 0, len(parts)), int64(0)
 	for _, part := range parts {
 		if part[0] == ackMark {
-			if _, err := s.handleAck(ctx, from, part[1:]); err != nil {
+			if _, err := ap.replicator.handleAck(ctx, from, part[1:]); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		b, err := decodeBatch(part, s.partitionOf)
+		b, err := decodeBatch(part, ap.partitionOf)
 		if err != nil {
-			return nil, s.malformed(from, err)
+			return nil, ap.net.malformed(from, err)
 		}
 		b.coordinator, batches = from, append(batches, b)
 		if bytes += b.bytes; bytes > p2p.MaxMessage { // packed keys may be far larger when decoded
-			s.applyBatches(batches, awaited)
+			ap.applyBatches(batches, awaited)
 			batches, bytes = batches[:0], 0
 		}
 	}
-	s.applyBatches(batches, awaited)
+	ap.applyBatches(batches, awaited)
 	return nil, nil
 }
 
 // applyBatches queues batches for the applier, which acknowledges them, without delay if a client
 // is waiting. It blocks while the applier's queue is full, so that excess messages are dropped in
 // transit instead of accumulating here; a push or anti-entropy delivers them later.
-func (s *Store) applyBatches(batches []*batch, awaited bool) {
+func (ap *applier) applyBatches(batches []*batch, awaited bool) {
 	var patience time.Duration
 	if !awaited {
 		patience = backgroundLinger
 	}
 	for _, b := range batches {
-		s.noticeRing(b.coordinator, b.ring)
+		ap.net.noticeRing(b.coordinator, b.ring)
 		// If the store closes, the batch is not acknowledged and will be sent again.
-		_ = s.submit(s.ctx, &remoteBatch{s: s, batch: b, done: func(err error) {
+		_ = ap.submit(ap.ctx, &remoteBatch{batch: b, done: func(err error) {
 			if err == nil {
-				s.acks.add(ackTo{b.coordinator, s.lagsIn(b), patience}, b.number)
+				ap.acks.add(ackTo{b.coordinator, ap.lagsIn(b), patience}, b.number)
 			}
 		}})
 	}

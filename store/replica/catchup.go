@@ -111,7 +111,7 @@ func (w *completeWork) finish(err error) { w.done <- err }
 func (w *completeWork) add(eb *engineBatch) error {
 	w.opened = make([]bool, len(w.partitions))
 	for i, p := range w.partitions {
-		if !eb.stores(p) || eb.s.partitions[p].currentGeneration() != w.generations[i] {
+		if !eb.stores(p) || eb.ap.partitions[p].currentGeneration() != w.generations[i] {
 			continue
 		}
 		if rec := eb.peek(p); !rec.complete || rec.hinted > 0 {

@@ -16,10 +16,10 @@ import (
 // births.
 func (eb *engineBatch) containersOf(d *delta) (containers []store.Entry, _ error) {
 	for _, e := range d.rows {
-		k, isContained := eb.s.cfg.Container(e.Key)
+		k, isContained := eb.ap.cfg.Container(e.Key)
 		isThere := func(e store.Entry) bool { return e.Key == k }
 		if !isContained || !e.Row.Exists() || slices.ContainsFunc(containers, isThere) ||
-			slices.ContainsFunc(d.rows, isThere) || !eb.s.cfg.Finalized() {
+			slices.ContainsFunc(d.rows, isThere) || !eb.ap.cfg.Finalized() {
 			continue
 		}
 		r, err := eb.read(k)

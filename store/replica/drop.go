@@ -82,9 +82,9 @@ func (w *dropWork) finish(err error) { w.done <- err }
 func (w *dropWork) wait() error      { return <-w.done }
 
 func (w *dropWork) add(eb *engineBatch) error {
-	p := eb.s.partitions[w.partition]
+	p := eb.ap.partitions[w.partition]
 	ctx := eb.context(w.partition)
-	if eb.s.stores(w.partition) || !ctx.adding.Empty() || !w.proved.Covers(ctx.applied) {
+	if eb.ap.stores(w.partition) || !ctx.adding.Empty() || !w.proved.Covers(ctx.applied) {
 		return nil // the copy is needed again, or new writes have arrived
 	}
 	rec, used := newRecord(), eb.peek(w.partition)
@@ -95,7 +95,7 @@ func (w *dropWork) add(eb *engineBatch) error {
 	eb.part(w.partition).record = rec
 	eb.then = append(eb.then, func() {
 		p.reset()
-		eb.s.metrics.dropped.Inc()
+		eb.ap.metrics.dropped.Inc()
 	})
 	return nil
 }
@@ -147,7 +147,7 @@ func (w *sweepWork) add(eb *engineBatch) error {
 		return err
 	}
 	left := sweepChunk
-	err := eb.s.scanPartition(eb.snapshot, w.partition, w.after, func(key, _ []byte) (bool, error) {
+	err := eb.ap.copies.scanPartition(eb.snapshot, w.partition, w.after, func(key, _ []byte) (bool, error) {
 		k, err := parseDataKey(key)
 		if err != nil {
 			return false, err
@@ -182,7 +182,7 @@ func (w *sweepWork) sweepIndexes(eb *engineBatch) (more bool, _ error) {
 	if w.after != nil {
 		return false, nil
 	}
-	first, last := eb.s.Ring().Slots(w.partition)
+	first, last := eb.ap.Ring().Slots(w.partition)
 	if w.afterIndexRow == nil {
 		w.afterIndexRow = binary.BigEndian.AppendUint16([]byte{spaceDerived}, uint16(first))
 	}

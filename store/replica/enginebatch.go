@@ -20,7 +20,7 @@ import (
 // uses it: work is added within one engine snapshot, the batch is committed, and only
 // then are vectors and caches updated and waiting callers notified.
 type engineBatch struct {
-	s        *Store
+	ap       *applier
 	snapshot store.Snapshot
 	rows     map[uint64]*staged // by the hash of their keys
 	slab     []staged           // backing memory for most of rows
@@ -74,11 +74,11 @@ const maxCommit = 768 << 10
 const fewRows = 256
 
 // newEngineBatch begins an engine batch, reusing the memory of the previous one.
-func (s *Store) newEngineBatch(snapshot store.Snapshot) *engineBatch {
-	eb := s.spare
+func (ap *applier) newEngineBatch(snapshot store.Snapshot) *engineBatch {
+	eb := ap.spare
 	if eb == nil || fault.AckBeforeFsync.IsOn() {
 		eb = &engineBatch{rows: map[uint64]*staged{}}
-		s.spare = eb
+		ap.spare = eb
 	}
 	if cap(eb.slab) > max(fewRows, 16*len(eb.rows)) { // clear takes time proportional to the map's peak size
 		for i := range eb.slab {
@@ -93,9 +93,10 @@ func (s *Store) newEngineBatch(snapshot store.Snapshot) *engineBatch {
 	clear(eb.named)
 	clear(eb.slab)
 	*eb = engineBatch{
-		s: s, snapshot: snapshot, identity: s.identity.now(), rows: eb.rows, parts: eb.parts, used: eb.used[:0], slab: eb.slab[:0], dirty: eb.dirty[:0],
+		ap: ap, snapshot: snapshot, identity: ap.identity.now(),
+		rows: eb.rows, parts: eb.parts, used: eb.used[:0], slab: eb.slab[:0], dirty: eb.dirty[:0],
 		out: store.Batch{Ops: eb.out.Ops[:0]}, bytes: eb.bytes[:0], changes: eb.changes[:0], stale: eb.stale[:0], touched: eb.touched, named: eb.named[:0],
-		indexProgress: s.indexProgress.Load(), indexRows: eb.indexRows[:0],
+		indexProgress: ap.copies.indexProgress.Load(), indexRows: eb.indexRows[:0],
 	}
 	return eb
 }
@@ -112,11 +113,11 @@ func (eb *engineBatch) size() int { return eb.out.Size() + eb.staged }
 
 func (eb *engineBatch) part(p store.Partition) *part {
 	if eb.parts == nil {
-		eb.parts = make([]part, len(eb.s.partitions))
+		eb.parts = make([]part, len(eb.ap.partitions))
 	}
 	of := &eb.parts[p]
 	if of.applied == nil {
-		of.applied, eb.used = eb.s.partitions[p].vector, append(eb.used, p)
+		of.applied, eb.used = eb.ap.partitions[p].vector, append(eb.used, p)
 	}
 	return of
 }
@@ -127,7 +128,7 @@ func (eb *engineBatch) context(p store.Partition) *seenBy { return &eb.part(p).s
 func (eb *engineBatch) record(p store.Partition) *record {
 	of := eb.part(p)
 	if of.record == nil {
-		of.record = eb.s.partitions[p].rec.clone()
+		of.record = eb.ap.partitions[p].rec.clone()
 	}
 	return of.record
 }
@@ -137,18 +138,18 @@ func (eb *engineBatch) peek(p store.Partition) *record {
 	if eb.parts != nil && eb.parts[p].record != nil {
 		return eb.parts[p].record
 	}
-	return eb.s.partitions[p].rec
+	return eb.ap.partitions[p].rec
 }
 
 // stores reports whether writes of the partition are kept here.
-func (eb *engineBatch) stores(p store.Partition) bool { return eb.s.stores(p) && !eb.peek(p).dropping }
+func (eb *engineBatch) stores(p store.Partition) bool { return eb.ap.stores(p) && !eb.peek(p).dropping }
 
 // statsDelta returns the change of the partition's stats, for modification.
 func (eb *engineBatch) statsDelta(p store.Partition) *stats { return &eb.part(p).statsDelta }
 
 // stage returns the staged row of a key, which may not have been read yet.
 func (eb *engineBatch) stage(k store.Key) *staged {
-	summary := eb.s.summarize(k)
+	summary := eb.ap.summarize(k)
 	first := eb.rows[summary.hash]
 	for r := first; r != nil; r = r.next {
 		if r.key == k {
@@ -165,7 +166,7 @@ func (eb *engineBatch) stage(k store.Key) *staged {
 // the filter lookups.
 func (eb *engineBatch) load(p store.Partition, rows ...*staged) error {
 	for _, r := range rows {
-		r.unread = r.unread && !eb.s.keyFilter.absent(p, r.summary)
+		r.unread = r.unread && !eb.ap.keyFilter.absent(p, r.summary)
 	}
 	if err := eb.loadAdjacent(rows); err != nil {
 		return err
@@ -190,7 +191,7 @@ func (r *staged) loaded(row crdt.Row, size int) {
 
 func (eb *engineBatch) read(k store.Key) (*staged, error) {
 	r := eb.stage(k)
-	return r, eb.load(eb.s.partitionOf(k.Slot), r)
+	return r, eb.load(eb.ap.partitionOf(k.Slot), r)
 }
 
 // drop deletes a row without reading it. Later work in the engine batch does not find it.
@@ -199,7 +200,7 @@ func (eb *engineBatch) drop(k store.Key) {
 	*r = staged{key: k, summary: r.summary, next: r.next}
 	eb.stale = append(eb.stale, k)
 	eb.out.Delete(dataKey(k))
-	if eb.s.cfg.Indexed(k.Family) {
+	if eb.ap.cfg.Indexed(k.Family) {
 		eb.unindex(k)
 	}
 }
@@ -238,7 +239,7 @@ func (eb *engineBatch) mergeInto(r *staged, mine causal.Context, remote crdt.Row
 		eb.staged += valueBytes(r.row) // the whole row is written, however small the change
 		eb.dirty, eb.stale = append(eb.dirty, r), append(eb.stale, r.key)
 	}
-	ended := eb.peek(eb.s.partitionOf(r.key.Slot)).snapshot.withEnded(r.key, r.row, remote)
+	ended := eb.peek(eb.ap.partitionOf(r.key.Slot)).snapshot.withEnded(r.key, r.row, remote)
 	r.row = crdt.Merge(ended, mine, remote, theirs)
 	r.dirty = true
 	eb.staged += valueBytes(remote) + 3*len(r.key.Sort) + 192
@@ -281,7 +282,7 @@ func (eb *engineBatch) coordinate(l *localWrite) (delta, error) {
 			return delta{}, store.ErrNotFound
 		}
 	}
-	d := delta{partition: p, dot: eb.nextDot(p), time: eb.s.clock.Now()}
+	d := delta{partition: p, dot: eb.nextDot(p), time: eb.ap.clock.Now()}
 	if !l.until.IsZero() && time.Now().After(l.until) { // after the timestamp, which thus precedes those of later requests
 		return delta{}, errExpired
 	}
@@ -448,7 +449,7 @@ func (eb *engineBatch) enter(p store.Partition, d causal.Dot, rows []touched, ch
 func (eb *engineBatch) finish(after uint64) error {
 	for _, r := range eb.dirty { // a separate loop, for the same reason as in load
 		if !r.row.IsZero() {
-			eb.s.keyFilter.add(eb.s.partitionOf(r.key.Slot), r.summary)
+			eb.ap.keyFilter.add(eb.ap.partitionOf(r.key.Slot), r.summary)
 		}
 	}
 	for _, r := range eb.dirty {
@@ -472,18 +473,18 @@ func (eb *engineBatch) finish(after uint64) error {
 	if eb.clock > 0 {
 		eb.out.Put(metaKey(metaClock), binary.BigEndian.AppendUint64(nil, uint64(eb.clock)))
 	}
-	eb.out.Essential = eb.growth <= 0 && eb.indexProgress == eb.s.indexProgress.Load()
+	eb.out.Essential = eb.growth <= 0 && eb.indexProgress == eb.ap.copies.indexProgress.Load()
 	if eb.out.Size() > maxCommit {
 		return store.ErrBatchTooLarge
 	}
-	if eb.putIndexRows(); len(eb.changes) > 0 || eb.indexProgress != eb.s.indexProgress.Load() {
+	if eb.putIndexRows(); len(eb.changes) > 0 || eb.indexProgress != eb.ap.copies.indexProgress.Load() {
 		eb.putIndexProgress(after)
 	}
 	return nil
 }
 
 func (eb *engineBatch) put(k store.Key, r *staged) {
-	of := eb.part(eb.s.partitionOf(k.Slot))
+	of := eb.part(eb.ap.partitionOf(k.Slot))
 	change := &of.statsDelta
 	r.row = r.row.Settle(&of.seenBy)
 	size := 0
@@ -497,13 +498,13 @@ func (eb *engineBatch) put(k store.Key, r *staged) {
 	}
 	change.bytes += int64(size - r.size)
 	// A copy that has fallen behind serves nobody, and would use up the reserve while the other owners take writes.
-	if size < r.size || !eb.s.cfg.Defaults(k.Family).Essential || !eb.s.partitions[eb.s.partitionOf(k.Slot)].ready() {
+	if size < r.size || !eb.ap.cfg.Defaults(k.Family).Essential || !eb.ap.partitions[eb.ap.partitionOf(k.Slot)].ready() {
 		eb.growth += size - r.size
 	}
 	change.rows += one(size > 0) - one(r.size > 0)
 	change.marks += one(len(r.row.Removed) > 0) - one(r.marked)
 	switch {
-	case !eb.s.cfg.Indexed(k.Family):
+	case !eb.ap.cfg.Indexed(k.Family):
 	case r.row.Exists():
 		eb.index(k, r)
 	case r.existed:
@@ -517,7 +518,7 @@ func (eb *engineBatch) index(k store.Key, r *staged) {
 	if !r.existed {
 		eb.out.Put(eb.keep(appendIndexKey(eb.bytes, spaceIndex, k.Family, k.Sort)), slot)
 	}
-	if eb.s.cfg.Public != nil && eb.s.cfg.Public(k.Family, r.row) {
+	if eb.ap.cfg.Public != nil && eb.ap.cfg.Public(k.Family, r.row) {
 		eb.out.Put(eb.keep(appendIndexKey(eb.bytes, spacePublic, k.Family, k.Sort)), slot)
 	}
 }

@@ -135,9 +135,9 @@ func (rep *replicator) askToHold(d *delivery, peer p2p.NodeID) {
 }
 
 // handleHold stores a batch for owners that its coordinator cannot reach.
-func (s *Store) handleHold(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
-	if s.hintBytes()+int64(len(message)) > maxHints {
+func (ap *applier) handleHold(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+	if ap.copies.hintBytes()+int64(len(message)) > maxHints {
 		return nil, wire.ToRemote(store.ErrNoSpace)
 	}
-	return s.takeBatch(ctx, from, message, true)
+	return ap.takeBatch(ctx, from, message, true)
 }

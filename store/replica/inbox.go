@@ -46,21 +46,21 @@ const ackMark = 0
 
 // handlePush applies a batch that was sent again. The reply, sent when the batch is
 // durable, is the kind of the acknowledgement.
-func (s *Store) handlePush(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
-	return s.takeBatch(ctx, from, message, false)
+func (ap *applier) handlePush(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+	return ap.takeBatch(ctx, from, message, false)
 }
 
 // takeBatch applies a batch whose sender is waiting for the reply. If hint is set, it stores the
 // batch as a hint.
-func (s *Store) takeBatch(ctx context.Context, from p2p.NodeID, message []byte, hint bool) ([]byte, error) {
-	b, err := decodeBatch(message, s.partitionOf)
+func (ap *applier) takeBatch(ctx context.Context, from p2p.NodeID, message []byte, hint bool) ([]byte, error) {
+	b, err := decodeBatch(message, ap.partitionOf)
 	if err != nil {
-		return nil, s.malformed(from, err)
+		return nil, ap.net.malformed(from, err)
 	}
-	s.noticeRing(b.coordinator, b.ring)
+	ap.net.noticeRing(b.coordinator, b.ring)
 	done := make(chan error, 1)
-	work := &remoteBatch{s: s, batch: b, hint: hint, done: func(err error) { done <- err }}
-	if err := s.submit(ctx, work); err != nil {
+	work := &remoteBatch{batch: b, hint: hint, done: func(err error) { done <- err }}
+	if err := ap.submit(ctx, work); err != nil {
 		return nil, wire.ToRemote(err)
 	}
 	select {
@@ -68,7 +68,7 @@ func (s *Store) takeBatch(ctx context.Context, from p2p.NodeID, message []byte, 
 		if err != nil {
 			return nil, wire.ToRemote(err)
 		}
-		return []byte{ackKind(s.lagsIn(b))}, nil
+		return []byte{ackKind(ap.lagsIn(b))}, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -76,9 +76,9 @@ func (s *Store) takeBatch(ctx context.Context, from p2p.NodeID, message []byte, 
 
 // lagsIn reports whether this node owns a partition in the batch but has not caught up
 // with it. The copy then does not count.
-func (s *Store) lagsIn(b *batch) bool {
+func (ap *applier) lagsIn(b *batch) bool {
 	for i := range b.deltas {
-		if s.Lags(b.deltas[i].partition) {
+		if ap.copies.Lags(b.deltas[i].partition) {
 			return true
 		}
 	}
@@ -117,11 +117,11 @@ func (a acks) add(to ackTo, number uint64) {
 	a[to] = binary.BigEndian.AppendUint64(a[to], number)
 }
 
-func (s *Store) flushAcks() {
-	for to, message := range s.acks {
-		s.send(to.peer, envelope{message: message}, to.patience)
+func (ap *applier) flushAcks() {
+	for to, message := range ap.acks {
+		ap.replicator.send(to.peer, envelope{message: message}, to.patience)
 	}
-	clear(s.acks)
+	clear(ap.acks)
 }
 
 // handleAck processes a message with the kind of the acknowledgements and the numbers of

@@ -36,22 +36,22 @@ func TestUnreachableCoordinatorDoesNotDelayOtherAcks(t *testing.T) {
 		sent := make(chan []byte, 10)
 		links := relay.New(relay.Config{Transport: halfReachable{unreachable: "dark", sent: sent}})
 		b := &base{log: slog.New(slog.DiscardHandler)}
-		s := &Store{base: b, replicator: newReplicator(b, &network{base: b, links: links})}
-		s.acks = acks{}
-		s.ctx, s.cancel = context.WithCancel(t.Context())
+		rep := newReplicator(b, &network{base: b, links: links})
+		ap := &applier{base: b, replicator: rep, acks: acks{}}
+		ap.ctx, ap.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {
-			s.acks.add(ackTo{peer: "dark"}, number)
-			s.acks.add(ackTo{peer: "bright"}, number)
-			s.flushAcks()
+			ap.acks.add(ackTo{peer: "dark"}, number)
+			ap.acks.add(ackTo{peer: "bright"}, number)
+			ap.flushAcks()
 			synctest.Wait()
 			if want := []byte{bundlePatient, 10, ackMark, ackCopy, 0, 0, 0, 0, 0, 0, 0, byte(number)}; !slices.Equal(<-sent, want) {
 				t.Errorf("acknowledgement %d is another", number)
 			}
 		}
-		if waiting := len(s.senders.queues["dark"].queue); waiting != 2 {
+		if waiting := len(rep.senders.queues["dark"].queue); waiting != 2 {
 			t.Errorf("%d messages wait for the other, want what came while the first was under way", waiting)
 		}
-		s.cancel()
-		s.done.Wait()
+		ap.cancel()
+		ap.done.Wait()
 	})
 }

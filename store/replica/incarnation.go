@@ -55,18 +55,15 @@ func drawReplica() causal.Replica {
 }
 
 // loadIdentity reads the incarnation and its clock, or creates an incarnation.
-func (s *Store) loadIdentity() error {
+func (ap *applier) loadIdentity() error {
 	var id identity
 	var floor hlc.Timestamp
-	err := s.engine.View(func(snapshot store.Snapshot) error {
+	err := ap.engine.View(func(snapshot store.Snapshot) error {
 		value, _, err := snapshot.Get(metaKey(metaReplica))
 		if len(value) == 8 {
 			id.replica = causal.Replica(binary.BigEndian.Uint64(value))
 		}
 		if err != nil {
-			return err
-		}
-		if s.lastStop, err = readStop(snapshot, id.replica); err != nil {
 			return err
 		}
 		at, _, err := snapshot.Get(metaKey(metaClock))
@@ -78,17 +75,16 @@ func (s *Store) loadIdentity() error {
 	if err != nil {
 		return fmt.Errorf("replica: reading identity: %w", err)
 	}
-	s.clock = hlc.NewClock(s.cfg.Now, floor)
+	ap.clock = hlc.NewClock(ap.cfg.Now, floor)
 	if id.replica == 0 {
 		id = identity{drawReplica(), true} // the disk has never been written
 		b := store.Batch{Essential: true}
 		b.Put(metaKey(metaReplica), binary.BigEndian.AppendUint64(nil, uint64(id.replica)))
-		if err := s.engine.Commit(s.ctx, &b); err != nil {
+		if err := ap.engine.Commit(ap.ctx, &b); err != nil {
 			return fmt.Errorf("replica: writing identity: %w", err)
 		}
 	}
-	s.identity.set(id)
-	s.awaitingProof.Store(s.lastStop.witness != "")
+	ap.identity.set(id)
 	return nil
 }
 
@@ -98,10 +94,10 @@ func (eb *engineBatch) renew() {
 	eb.out.Put(metaKey(metaReplica), binary.BigEndian.AppendUint64(nil, uint64(eb.identity.replica)))
 	id := eb.identity
 	eb.then = append(eb.then, func() {
-		eb.s.identity.set(id)
-		eb.s.metrics.incarnations.Inc()
-		eb.s.log.Info("new incarnation: the disk may be missing writes of the previous one", "replica", id.replica)
-		eb.s.ringChanged.raise() // so that the ring view gets the new id
+		eb.ap.identity.set(id)
+		eb.ap.metrics.incarnations.Inc()
+		eb.ap.log.Info("new incarnation: the disk may be missing writes of the previous one", "replica", id.replica)
+		eb.ap.ringChanged.raise() // so that the ring view gets the new id
 	})
 }
 
@@ -123,17 +119,18 @@ func (w *incarnationWork) add(eb *engineBatch) error {
 // rolledBack is called when a peer knows dots of this incarnation that this node has not
 // used: either another process uses the same incarnation, or this disk is in an older
 // state.
-func (s *Store) rolledBack(of causal.Replica, peer p2p.NodeID, p store.Partition) {
-	if fault.TrustOldDisk.IsOn() || s.identity.now().replica != of {
+func (ap *applier) rolledBack(of causal.Replica, peer p2p.NodeID, p store.Partition) {
+	if fault.TrustOldDisk.IsOn() || ap.identity.now().replica != of {
 		return
 	}
-	s.log.Warn("this disk is missing writes that a peer has seen from it: it was restored or copied", "peer", peer.Short(), "partition", p)
+	ap.log.Warn("this disk is missing writes that a peer has seen from it: it was restored or copied",
+		"peer", peer.Short(), "partition", p)
 	w := &incarnationWork{of: of, done: make(chan error, 1)}
-	if err := s.submit(s.ctx, w); err != nil {
+	if err := ap.submit(ap.ctx, w); err != nil {
 		return // closing
 	}
 	if err := <-w.done; err != nil {
-		s.log.Error("could not start a new incarnation", "error", err)
+		ap.log.Error("could not start a new incarnation", "error", err)
 	}
 }
 
@@ -152,9 +149,9 @@ func (p *partition) used(r causal.Replica) uint64 {
 // checkUsed compares the dots of this incarnation that a peer has seen with those that this node
 // has used. The caller must have the peer's answer before the call, since this node continues to
 // write.
-func (s *Store) checkUsed(peer p2p.NodeID, p store.Partition, theirs *causal.Vector) {
-	r := s.identity.now().replica
-	if theirs.Max(r) > s.partitions[p].used(r) {
-		s.rolledBack(r, peer, p)
+func (ap *applier) checkUsed(peer p2p.NodeID, p store.Partition, theirs *causal.Vector) {
+	r := ap.identity.now().replica
+	if theirs.Max(r) > ap.partitions[p].used(r) {
+		ap.rolledBack(r, peer, p)
 	}
 }

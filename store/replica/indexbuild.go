@@ -47,7 +47,8 @@ func (lc *localCopies) indexStamp(b []byte, change uint64) []byte {
 
 func (eb *engineBatch) putIndexProgress(change uint64) {
 	p := eb.indexProgress
-	eb.out.Put(metaKey(metaDerived), eb.keep(append(append(eb.s.indexStamp(eb.bytes, change), p.phase), p.after...)))
+	stamped := eb.ap.copies.indexStamp(eb.bytes, change)
+	eb.out.Put(metaKey(metaDerived), eb.keep(append(append(stamped, p.phase), p.after...)))
 }
 
 func (lc *localCopies) loadIndexProgress(snapshot store.Snapshot) error {
@@ -68,21 +69,21 @@ func (lc *localCopies) loadIndexProgress(snapshot store.Snapshot) error {
 }
 
 // runIndexBuild completes the indexes. Clients' writes get at least half of the applier's time.
-func (s *Store) runIndexBuild() {
-	if s.HasIndexes() || s.placement.Load() == nil {
+func (ap *applier) runIndexBuild() {
+	if ap.copies.HasIndexes() || ap.placement.Load() == nil {
 		return
 	}
-	s.log.Info("building indexes in the background")
-	for !s.HasIndexes() {
+	ap.log.Info("building indexes in the background")
+	for !ap.copies.HasIndexes() {
 		began := time.Now()
-		if s.do(s.ctx, buildWork(make(chan error, 1))) != nil {
-			sleep(s.ctx, buildPause)
+		if ap.do(ap.ctx, buildWork(make(chan error, 1))) != nil {
+			sleep(ap.ctx, buildPause)
 		}
-		if s.yield(s.ctx, began); s.ctx.Err() != nil {
+		if ap.yield(ap.ctx, began); ap.ctx.Err() != nil {
 			return
 		}
 	}
-	s.log.Info("the indexes are built", "took", time.Since(s.started).Round(time.Millisecond))
+	ap.log.Info("the indexes are built", "took", time.Since(ap.started).Round(time.Millisecond))
 }
 
 // buildWork is one step of a build.
@@ -109,12 +110,12 @@ func (w buildWork) add(eb *engineBatch) (err error) {
 // deriveStored adds what some rows after an engine key contributed before this batch; updateIndexes adds the batch's
 // changes to them. It returns the last one if there may be more.
 func (eb *engineBatch) deriveStored(after []byte) (reached []byte, failed error) {
-	set, get := eb.s.cfg.Indexes, eb.reader((*staged).before, &failed)
+	set, get := eb.ap.cfg.Indexes, eb.reader((*staged).before, &failed)
 	added, passed := 0, 0
 	err := eb.snapshot.Scan([]byte{spaceData}, after, false, func(key, value []byte) bool {
 		if passed++; set.Rules[key[3]] != nil && !bytes.Equal(key, after) {
 			e, err := readEntry(key, value)
-			if failed = err; err == nil && !eb.s.partitions[eb.s.partitionOf(e.Key.Slot)].rec.dropping {
+			if failed = err; err == nil && !eb.ap.partitions[eb.ap.partitionOf(e.Key.Slot)].rec.dropping {
 				set.Derive(e, 1, get, &eb.derived)
 			}
 			added++

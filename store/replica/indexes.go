@@ -52,7 +52,7 @@ func (r *staged) after() crdt.Row  { return r.row }
 
 // updateIndexes stages the changes of indexes that follow from those of all other rows.
 func (eb *engineBatch) updateIndexes() (err error) {
-	set, before, after := eb.s.cfg.Indexes, eb.reader((*staged).before, &err), eb.reader((*staged).after, &err)
+	set, before, after := eb.ap.cfg.Indexes, eb.reader((*staged).before, &err), eb.reader((*staged).after, &err)
 	for _, k := range set.Affected(eb.stale) {
 		if !eb.indexProgress.covers(k) || eb.isDropping(k.Slot) {
 			continue
@@ -77,7 +77,7 @@ func (eb *engineBatch) updateIndexes() (err error) {
 }
 
 func (eb *engineBatch) isDropping(slot store.Slot) bool {
-	return eb.peek(eb.s.partitionOf(slot)).dropping
+	return eb.peek(eb.ap.partitionOf(slot)).dropping
 }
 
 // putIndexRows adds the operations for the rows that updateIndexes has staged.
@@ -89,7 +89,7 @@ func (eb *engineBatch) putIndexRows() {
 		} else {
 			eb.out.Delete(key)
 		}
-		if listed := eb.s.cfg.Indexed(k.Family); listed && r.row.Exists() {
+		if listed := eb.ap.cfg.Indexed(k.Family); listed && r.row.Exists() {
 			eb.index(k, r)
 		} else if listed {
 			eb.unindex(k)

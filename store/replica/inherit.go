@@ -158,7 +158,7 @@ func (w *inheritWork) add(eb *engineBatch) error {
 func (eb *engineBatch) logWrite(p store.Partition, d causal.Dot, keys []store.Key) {
 	c := store.Change{Partition: p, Dot: d, Keys: keys}
 	if eb.peek(p).inherited.Contains(d) {
-		c.Done = len(eb.s.cfg.Stages)
+		c.Done = len(eb.ap.cfg.Stages)
 	}
 	eb.changes = append(eb.changes, c)
 }
@@ -169,8 +169,8 @@ func (eb *engineBatch) logWrite(p store.Partition, d causal.Dot, keys []store.Ke
 func (eb *engineBatch) logPage(w *snapshotPage, keys []store.Key) {
 	c, rec := store.Change{Partition: w.partition, Keys: keys}, eb.peek(w.partition)
 	if !rec.inherited.Empty() && rec.inherited.Covers(eb.context(w.partition).applied.Missing(w.stable)) {
-		c.Done = len(eb.s.cfg.Stages)
-		c.Keys = slices.Clone(slices.DeleteFunc(keys, func(k store.Key) bool { return !eb.s.cfg.Indexed(k.Family) }))
+		c.Done = len(eb.ap.cfg.Stages)
+		c.Keys = slices.Clone(slices.DeleteFunc(keys, func(k store.Key) bool { return !eb.ap.cfg.Indexed(k.Family) }))
 	}
 	if len(c.Keys) > 0 {
 		eb.changes = append(eb.changes, c)

@@ -30,10 +30,10 @@ type filterGeneration struct {
 // keySummary is the stamp and hash of a key. The stamp is 0 if the key has none.
 type keySummary struct{ stamp, hash uint64 }
 
-func (s *Store) summarize(k store.Key) keySummary {
+func (ap *applier) summarize(k store.Key) keySummary {
 	summary := keySummary{hash: xxh3.HashStringSeed(k.Sort, uint64(k.Slot)<<8|uint64(k.Family))}
 	if !k.Family.IsIndex() { // the filter does not see their rows
-		summary.stamp = s.cfg.Stamp(k)
+		summary.stamp = ap.cfg.Stamp(k)
 	}
 	return summary
 }

@@ -12,13 +12,13 @@ import (
 // loadPartitions reads the durable state of all partitions. A version vector is the union
 // of the record's base and the log of dots: a dot is in one of them if and only if its
 // effects are in the engine.
-func (s *Store) loadPartitions(pl *placement) error {
+func (ap *applier) loadPartitions(pl *placement) error {
 	partitions := make([]*partition, pl.ring.Partitions())
 	for i := range partitions {
-		partitions[i] = newPartition(s.started)
+		partitions[i] = newPartition(ap.started)
 	}
-	err := s.engine.View(func(snapshot store.Snapshot) error {
-		for _, load := range []func(store.Snapshot, *placement, []*partition) error{loadRecords, loadLog, s.loadRows} {
+	err := ap.engine.View(func(snapshot store.Snapshot) error {
+		for _, load := range []func(store.Snapshot, *placement, []*partition) error{loadRecords, loadLog, ap.loadRows} {
 			if err := load(snapshot, pl, partitions); err != nil {
 				return err
 			}
@@ -28,8 +28,8 @@ func (s *Store) loadPartitions(pl *placement) error {
 	if err != nil {
 		return err
 	}
-	s.partitions = partitions
-	s.subscriber.SetPartitions(len(partitions))
+	ap.partitions = partitions
+	ap.stream.subscriber.SetPartitions(len(partitions))
 	return nil
 }
 
@@ -69,15 +69,15 @@ func loadLog(snapshot store.Snapshot, _ *placement, partitions []*partition) err
 }
 
 // loadRows counts the rows, and finds their highest stamps.
-func (s *Store) loadRows(snapshot store.Snapshot, pl *placement, partitions []*partition) error {
-	s.keyFilter.horizon = make([]uint64, len(partitions))
+func (ap *applier) loadRows(snapshot store.Snapshot, pl *placement, partitions []*partition) error {
+	ap.keyFilter.horizon = make([]uint64, len(partitions))
 	return scanAll(snapshot, spaceData, func(key, value []byte) error {
 		k, err := parseDataKey(key)
 		if err != nil {
 			return err
 		}
 		id := pl.ring.PartitionOf(k.Slot)
-		s.keyFilter.horizon[id] = max(s.keyFilter.horizon[id], s.cfg.Stamp(k))
+		ap.keyFilter.horizon[id] = max(ap.keyFilter.horizon[id], ap.cfg.Stamp(k))
 		p := partitions[id]
 		if p.rec.dropping {
 			return nil

@@ -188,11 +188,11 @@ func (s *Store) readSnapshotPage(request snapshotRequest, reply snapshotReply) (
 func isAfter(key, end []byte) bool { return len(end) > 0 && bytes.Compare(key, end) > 0 }
 
 // do submits work that reports its result on a channel, and waits for it.
-func (s *Store) do(ctx context.Context, w interface {
+func (ap *applier) do(ctx context.Context, w interface {
 	work
 	wait() error
 }) error {
-	if err := s.submit(ctx, w); err != nil {
+	if err := ap.submit(ctx, w); err != nil {
 		return err
 	}
 	return w.wait()
@@ -321,7 +321,7 @@ const localChunk = 4096
 // empty, to the end of the partition. If there are too many, cut is the key at which it
 // stopped.
 func (eb *engineBatch) localRows(p store.Partition, after, last []byte) (keys []store.Key, cut []byte, err error) {
-	err = eb.s.scanPartition(eb.snapshot, p, after, func(key, _ []byte) (bool, error) {
+	err = eb.ap.copies.scanPartition(eb.snapshot, p, after, func(key, _ []byte) (bool, error) {
 		if isAfter(key, last) {
 			return false, nil
 		}

@@ -82,7 +82,7 @@ func (w *snapshotCleanup) wait() error      { return <-w.done }
 
 func (w *snapshotCleanup) add(eb *engineBatch) error {
 	sn := eb.peek(w.partition).snapshot
-	vector := eb.s.partitions[w.partition].vector // only the applier changes it
+	vector := eb.ap.partitions[w.partition].vector // only the applier changes it
 	if sn == nil || !w.abandon && !sn.canFinish(vector) {
 		return nil
 	}
@@ -114,11 +114,11 @@ func (w *snapshotCleanup) add(eb *engineBatch) error {
 
 // settle drops unnecessary marks and returns the key at which it stopped.
 func (w *snapshotCleanup) settle(eb *engineBatch, after []byte) (last []byte, err error) {
-	if eb.s.partitions[w.partition].stats.marks == 0 { // only the applier changes it
+	if eb.ap.partitions[w.partition].stats.marks == 0 { // only the applier changes it
 		return nil, nil
 	}
 	seen := 0
-	err = eb.s.scanPartition(eb.snapshot, w.partition, after, func(key, value []byte) (bool, error) {
+	err = eb.ap.copies.scanPartition(eb.snapshot, w.partition, after, func(key, value []byte) (bool, error) {
 		seen++
 		row, _, err := crdt.ConsumeRow(value)
 		if err != nil {

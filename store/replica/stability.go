@@ -178,10 +178,10 @@ func (w *pruneWork) add(eb *engineBatch) error {
 
 // listOverdue moves the births that have not arrived from the entries to the record's list, which it returns.
 func (w *pruneWork) listOverdue(eb *engineBatch, entries []logEntry) (overdue, error) {
-	late, vector := eb.peek(w.partition).overdue, eb.s.partitions[w.partition].vector
+	late, vector := eb.peek(w.partition).overdue, eb.ap.partitions[w.partition].vector
 	for i := range entries {
 		e := &entries[i]
-		if e.value == nil || !eb.s.cfg.Finalized() { // the previous release does not know the list
+		if e.value == nil || !eb.ap.cfg.Finalized() { // the previous release does not know the list
 			continue
 		}
 		rows, err := consumeTouched(e.value, wire.Packed())
@@ -206,7 +206,7 @@ func (w *pruneWork) listOverdue(eb *engineBatch, entries []logEntry) (overdue, e
 // have ended a birth: most dots only add rows, and their entries are no longer in the engine's
 // memory.
 func (w *pruneWork) collect(eb *engineBatch) (entries []logEntry, err error) {
-	p := eb.s.partitions[w.partition]
+	p := eb.ap.partitions[w.partition]
 	wanted := eb.peek(w.partition).base.Missing(w.stable).Intersect(p.vector)
 	for _, replica := range wanted.Replicas() {
 		ending := p.ending.Max(replica)
@@ -241,7 +241,7 @@ func (w *pruneWork) read(eb *engineBatch, entries []logEntry, replica causal.Rep
 			e.ended = append(e.ended, ended...)
 			return nil
 		})
-		if !e.endsWithin(eb.s.partitions[w.partition].vector) {
+		if !e.endsWithin(eb.ap.partitions[w.partition].vector) {
 			e.value = bytes.Clone(value)
 		}
 		entries = append(entries, e)

@@ -45,7 +45,7 @@ func (w *stageWork) wait() error      { return <-w.done }
 func (w *stageWork) add(eb *engineBatch) error {
 	changed, none := map[store.Partition][]store.Key{}, causal.NewVector()
 	for _, e := range w.rows {
-		p := eb.s.partitionOf(e.Key.Slot)
+		p := eb.ap.partitionOf(e.Key.Slot)
 		if rec := eb.peek(p); rec.complete || rec.dropping {
 			w.refused = store.ErrConflict
 			continue

@@ -10,11 +10,9 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/sync/semaphore"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/index"
@@ -122,10 +120,8 @@ type Store struct {
 	*network
 	*replicator
 	*changeStream
+	*applier
 
-	clock *hlc.Clock
-
-	identity      identities
 	lastStop      orderlyStop
 	awaitingProof atomic.Bool // its witness is reachable, and has not answered yet
 	witnessed     witnessed
@@ -133,20 +129,12 @@ type Store struct {
 	*changeLog
 	membership *membership.Manager
 
-	queue         chan queued
-	room          *semaphore.Weighted
-	lackedSpace   atomic.Pointer[time.Time] // when a commit last failed with ErrNoSpace
-	keyFilter     keyFilter
-	spare         *engineBatch // the previous engine batch, whose memory the next one reuses
-	acks          acks
 	vectorQueries vectorQueries
 	kicks         kickQueue
 	syncing       syncing
-	pauses        pauses
 
-	lastLocal atomic.Int64 // time from the start to the last client write coordinated here
-	covered   broadcast    // this node has caught up further with a peer
-	progress  signal       // some partitions have caught up
+	covered  broadcast // this node has caught up further with a peer
+	progress signal    // some partitions have caught up
 
 }
 
@@ -155,7 +143,10 @@ type Store struct {
 func Open(cfg Config) (*Store, error) {
 	cfg.setDefaults()
 	s := newStore(cfg)
-	if err := s.loadIdentity(); err != nil {
+	if err := s.applier.loadIdentity(); err != nil {
+		return nil, err
+	}
+	if err := s.loadStop(); err != nil {
 		return nil, err
 	}
 	if err := s.localCopies.reindex(); err != nil {
@@ -164,13 +155,13 @@ func Open(cfg Config) (*Store, error) {
 	if err := cmp.Or(s.changeLog.load(), s.engine.View(s.localCopies.loadIndexProgress)); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
-	isNewDisk := s.identity.now().proven
+	isNewDisk := s.applier.identity.now().proven
 	if err := s.changeStream.openStream(isNewDisk); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
 	s.network.openLinks()
 	s.metrics = newMetrics(cfg.Metrics, s)
-	s.replicator.outbox = newOutbox(uint64(s.clock.Now()))
+	s.replicator.outbox = newOutbox(uint64(s.applier.clock.Now()))
 	var err error
 	s.membership, err = membership.Open(s.ctx, membership.Config{
 		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge,
@@ -193,7 +184,7 @@ func Open(cfg Config) (*Store, error) {
 
 // start starts the goroutines that run until Close.
 func (s *Store) start() {
-	s.done.Go(s.runApplier)
+	s.done.Go(s.applier.runApplier)
 	s.done.Go(s.replicator.runThrottled)
 	s.done.Go(s.replicator.runPusher)
 	s.done.Go(func() { s.network.runWatch(s.replicator.outbox.recheck) })
@@ -203,15 +194,14 @@ func (s *Store) start() {
 	s.done.Go(s.runMaintenance)
 	s.done.Go(s.localCopies.runHeartbeat)
 	s.done.Go(s.changeStream.runWatermarks)
-	s.done.Go(s.runIndexBuild)
+	s.done.Go(s.applier.runIndexBuild)
 }
 
 // newStore connects the parts, from the lowest up. It reads nothing and starts nothing.
 func newStore(cfg Config) *Store {
 	b, kicks := newBase(cfg), make(kickQueue, 64)
 	s := &Store{
-		base:  b,
-		queue: make(chan queued, queueLen), room: semaphore.NewWeighted(queueBytes), acks: acks{},
+		base:          b,
 		kicks:         kicks,
 		vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
 	}
@@ -220,6 +210,7 @@ func newStore(cfg Config) *Store {
 	s.network = newNetwork(b, s.localCopies, kicks)
 	s.replicator = newReplicator(b, s.network)
 	s.changeStream = newChangeStream(b, s.localCopies, s.network)
+	s.applier = newApplier(b, s.localCopies, s.network, s.replicator, s.changeStream)
 	s.changeStream.await = s.awaitDemands
 	return s
 }
@@ -285,7 +276,7 @@ func (s *Store) Close() error {
 }
 
 // Replica returns the current incarnation of this node's disk.
-func (s *Store) Replica() causal.Replica { return s.identity.now().replica }
+func (ap *applier) Replica() causal.Replica { return ap.identity.now().replica }
 
 // Serving returns a channel that is closed when the store knows the ring and accepts
 // requests.
@@ -294,9 +285,9 @@ func (b *base) Serving() <-chan struct{} { return b.known }
 func (s *Store) register() {
 	nw := s.network
 	nw.links.Handle(membership.Protocol, nw.guarded(s.membership.Handle))
-	nw.links.Handle(protoBundle, nw.guarded(nw.afterJoin(s.handleBundle)))
-	nw.links.Handle(protoPush, nw.guarded(nw.afterJoin(s.handlePush)))
-	nw.links.Handle(protoHold, nw.guarded(nw.afterJoin(s.handleHold)))
+	nw.links.Handle(protoBundle, nw.guarded(nw.afterJoin(s.applier.handleBundle)))
+	nw.links.Handle(protoPush, nw.guarded(nw.afterJoin(s.applier.handlePush)))
+	nw.links.Handle(protoHold, nw.guarded(nw.afterJoin(s.applier.handleHold)))
 	handle(nw, protoSync, s.handleSync)
 	handle(nw, protoVecs, s.handleVecs)
 	handle(nw, protoFetch, s.handleFetch)

@@ -212,8 +212,7 @@ func (s *Store) syncAroundUnreachable(except p2p.NodeID) {
 // syncPause returns the time from one round to the next. It varies in steps of a fifth, so that it
 // ends when the failure detector wakes too.
 func (s *Store) syncPause(last time.Time) time.Duration {
-	refused := s.lackedSpace.Load()
-	if isFull := refused != nil && time.Since(*refused) < 2*s.cfg.SyncEvery; !isFull && !s.allCaughtUp() {
+	if isFull := s.lackedSpaceWithin(2 * s.cfg.SyncEvery); !isFull && !s.allCaughtUp() {
 		return catchUpInterval
 	}
 	fifth := s.cfg.SyncEvery / 5

@@ -93,7 +93,7 @@ func (eb *engineBatch) validate(checks []transact.Check) error {
 		case err != nil:
 			return err
 		case !holds:
-			eb.s.metrics.conflicts.Inc()
+			eb.ap.metrics.conflicts.Inc()
 			return store.ErrConflict
 		}
 	}

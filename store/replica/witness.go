@@ -50,6 +50,16 @@ func readStop(snapshot store.Snapshot, of causal.Replica) (orderlyStop, error) {
 	return orderlyStop{nonce{of, binary.BigEndian.Uint64(b[8:])}, p2p.NodeID(b[16:])}, nil
 }
 
+// loadStop reads the last orderly stop of the current incarnation.
+func (s *Store) loadStop() error {
+	err := s.engine.View(func(snapshot store.Snapshot) (err error) {
+		s.lastStop, err = readStop(snapshot, s.Replica())
+		return err
+	})
+	s.awaitingProof.Store(s.lastStop.witness != "")
+	return wrapped("reading identity", err)
+}
+
 // recordStop lets the next start keep the incarnation. The applier must have ended. A failure costs only a new one.
 func (s *Store) recordStop() {
 	id, place := s.identity.now(), s.placement.Load()

@@ -60,7 +60,7 @@ func (w *localWrite) add(eb *engineBatch) error {
 // write was queued, along with the rows that the write's conditions depend on.
 func (w *localWrite) change(eb *engineBatch) (delta, error) {
 	switch {
-	case !w.asHint && !eb.s.serves(w.partition):
+	case !w.asHint && !eb.ap.copies.serves(w.partition):
 		return delta{}, wire.ErrNotServing
 	case eb.peek(w.partition).dropping:
 		return delta{}, store.ErrUnavailable
@@ -85,7 +85,6 @@ func (w *localWrite) finish(err error) {
 
 // remoteBatch is a batch that another owner coordinated.
 type remoteBatch struct {
-	s     *Store
 	batch *batch
 	hint  bool // to be kept for unreachable owners
 	whole bool // all of the batch is stored here
@@ -102,8 +101,8 @@ func (w *remoteBatch) add(eb *engineBatch) error {
 			w.whole = false
 			continue
 		}
-		if !eb.s.clock.Observe(d.time) {
-			eb.s.metrics.clockAhead.Inc()
+		if !eb.ap.clock.Observe(d.time) {
+			eb.ap.metrics.clockAhead.Inc()
 		}
 		if err := eb.apply(d); err != nil {
 			return err
@@ -114,7 +113,7 @@ func (w *remoteBatch) add(eb *engineBatch) error {
 
 // takes reports whether this node stores deltas of the partition.
 func (w *remoteBatch) takes(eb *engineBatch, p store.Partition) bool {
-	if !w.hint || eb.s.stores(p) {
+	if !w.hint || eb.ap.stores(p) {
 		return eb.stores(p)
 	}
 	if eb.peek(p).dropping {

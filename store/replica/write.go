@@ -170,7 +170,7 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 	if err := s.awaitProof(ctx, p); err != nil {
 		return store.Receipt{}, err
 	}
-	s.lastLocal.Store(int64(time.Since(s.started)))
+	s.noteClient()
 	wanted := s.wantedCopies(durability)
 	local, err := s.commitHere(ctx, p, w, checks, size, wanted, until)
 	// The row may have been acknowledged by other owners, and still be on its way here.

@@ -145,7 +145,7 @@ func (s *Store) writeManyHere(ctx context.Context, ws []store.Write, urgent bool
 			queued[i].urgency = background
 		}
 	}
-	s.lastLocal.Store(int64(time.Since(s.started)))
+	s.noteClient()
 	for i, local := range queued {
 		if local != nil && s.submit(ctx, local) != nil {
 			queued[i] = nil

@@ -11,9 +11,9 @@ func TestPacedWorkTakesHalfOfTheTimeOnlyWhileThereAreClients(t *testing.T) {
 	const workers, steps, step = 5, 10, 5 * time.Millisecond
 	for hasClients, want := range map[bool]time.Duration{true: 2*workers*steps*step + step, false: steps * step} {
 		synctest.Test(t, func(t *testing.T) {
-			s, began := &Store{base: &base{started: time.Now().Add(-time.Hour)}}, time.Now()
+			ap, began := &applier{base: &base{started: time.Now().Add(-time.Hour)}}, time.Now()
 			if hasClients {
-				s.lastLocal.Store(int64(time.Hour))
+				ap.lastLocal.Store(int64(time.Hour))
 			}
 			var all sync.WaitGroup
 			for range workers {
@@ -21,7 +21,7 @@ func TestPacedWorkTakesHalfOfTheTimeOnlyWhileThereAreClients(t *testing.T) {
 					for range steps {
 						at := time.Now()
 						time.Sleep(step)
-						s.Pace(t.Context(), at)
+						ap.Pace(t.Context(), at)
 					}
 				})
 			}
