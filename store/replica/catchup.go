@@ -16,10 +16,10 @@ const (
 
 // generationsOf returns the current generation of each partition's copy (see
 // partition.generation).
-func (s *Store) generationsOf(ps []store.Partition) []int {
+func (ae *antiEntropy) generationsOf(ps []store.Partition) []int {
 	out := make([]int, len(ps))
 	for i, p := range ps {
-		out[i] = s.partitions[p].currentGeneration()
+		out[i] = ae.partitions[p].currentGeneration()
 	}
 	return out
 }
@@ -27,21 +27,23 @@ func (s *Store) generationsOf(ps []store.Partition) []int {
 // noteCovered records that this node has everything that a peer had in some partitions. generations
 // holds the generation of each copy when the peer was asked; incomplete lists the partitions whose
 // copy on the peer was never complete.
-func (s *Store) noteCovered(peer p2p.NodeID, ps []store.Partition, generations []int, incomplete []store.Partition) {
+func (ae *antiEntropy) noteCovered(
+	peer p2p.NodeID, ps []store.Partition, generations []int, incomplete []store.Partition,
+) {
 	for i, id := range ps {
-		s.partitions[id].cover(peer, !slices.Contains(incomplete, id), generations[i])
+		ae.partitions[id].cover(peer, !slices.Contains(incomplete, id), generations[i])
 	}
 }
 
 // openCaughtUp opens partitions to reads once this node has covered the vector of
 // every reachable owner. An owner that reaches no other for a while serves what it has,
 // as each side of a split network must, unless its copy has never been complete.
-func (s *Store) openCaughtUp() {
-	place, peers := s.placement.Load(), sync.OnceValue(s.peers)
+func (ae *antiEntropy) openCaughtUp() {
+	place, peers := ae.placement.Load(), sync.OnceValue(ae.net.peers)
 	w := &completeWork{done: make(chan error, 1)}
-	for i, p := range s.partitions {
+	for i, p := range ae.partitions {
 		generation := p.currentGeneration()
-		if place.hold[i] && !p.ready() && s.mayOpen(p, place.sets[i].owners, peers(), place.own[i]) {
+		if place.hold[i] && !p.ready() && ae.mayOpen(p, place.sets[i].owners, peers(), place.own[i]) {
 			w.partitions = append(w.partitions, store.Partition(i))
 			w.generations = append(w.generations, generation)
 		}
@@ -49,27 +51,27 @@ func (s *Store) openCaughtUp() {
 	if len(w.partitions) == 0 {
 		return
 	}
-	if err := s.submit(s.ctx, w); err != nil {
+	if err := ae.applier.submit(ae.ctx, w); err != nil {
 		return // closing
 	}
 	if err := <-w.done; err != nil {
-		s.log.Warn("cannot record which partitions are complete", "error", err)
+		ae.log.Warn("cannot record which partitions are complete", "error", err)
 		return
 	}
 	for i, id := range w.partitions {
 		if w.opened[i] {
-			s.partitions[id].open(w.generations[i])
+			ae.partitions[id].open(w.generations[i])
 		}
 	}
-	s.progress.raise()
+	ae.progress.raise()
 }
 
 // mayOpen reports whether a copy has caught up, given the other owners and all reachable members. If it finds
 // that the partition is lost, it records that.
-func (s *Store) mayOpen(p *partition, owners, peers []p2p.NodeID, own bool) bool {
+func (ae *antiEntropy) mayOpen(p *partition, owners, peers []p2p.NodeID, own bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !s.hasCovered(p, owners) {
+	if !ae.hasCovered(p, owners) {
 		return false
 	}
 	metOwner := len(owners) == 0 || slices.ContainsFunc(owners, p.hasMet)
@@ -79,22 +81,22 @@ func (s *Store) mayOpen(p *partition, owners, peers []p2p.NodeID, own bool) bool
 		return metOwner || alone
 	case slices.ContainsFunc(owners, p.wasComplete):
 		return true
-	case !metOwner || !s.hasCovered(p, peers): // each previous owner may have writes that the others lack
+	case !metOwner || !ae.hasCovered(p, peers): // each previous owner may have writes that the others lack
 		return false
 	case p.whole:
 		return true
 	}
 	metAll := !slices.ContainsFunc(owners, func(o p2p.NodeID) bool { return !p.hasMet(o) })
 	if metAll && !p.lost.Swap(true) {
-		s.progress.raise()
+		ae.progress.raise()
 	}
 	return false
 }
 
 // hasCovered reports whether a copy has caught up with those of the nodes that answer. The caller holds p.mu.
-func (s *Store) hasCovered(p *partition, nodes []p2p.NodeID) bool {
+func (ae *antiEntropy) hasCovered(p *partition, nodes []p2p.NodeID) bool {
 	return !slices.ContainsFunc(nodes, func(n p2p.NodeID) bool {
-		return !p.hasMet(n) && s.alive(n) && !s.syncing.silentFor(n, time.Now(), silenceTimeout)
+		return !p.hasMet(n) && ae.net.alive(n) && !ae.syncing.silentFor(n, time.Now(), silenceTimeout)
 	})
 }
 

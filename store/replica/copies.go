@@ -56,30 +56,30 @@ func (lc *localCopies) View(ctx context.Context, fn func(store.View) error) erro
 }
 
 // CatchUp implements store.Copies.
-func (s *Store) CatchUp(ctx context.Context, ps []store.Partition) {
+func (ae *antiEntropy) CatchUp(ctx context.Context, ps []store.Partition) {
 	asked := map[p2p.NodeID][]store.Partition{}
 	for _, p := range ps {
-		for _, o := range s.placement.Load().sets[p].owners {
-			if s.alive(o) {
+		for _, o := range ae.placement.Load().sets[p].owners {
+			if ae.net.alive(o) {
 				asked[o] = append(asked[o], p)
 			}
 		}
 	}
 	var all sync.WaitGroup
 	for peer, ps := range asked {
-		all.Go(func() { s.catchUpAll(ctx, peer, ps) })
+		all.Go(func() { ae.catchUpAll(ctx, peer, ps) })
 	}
 	all.Wait()
 }
 
-func (s *Store) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Partition) {
+func (ae *antiEntropy) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Partition) {
 	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
-		answer, err := s.exchangeVectors(ctx, peer, chunk)
+		answer, err := ae.exchangeVectors(ctx, peer, chunk)
 		if err != nil {
 			return // the peer's writes arrive later
 		}
 		for i, p := range chunk {
-			if answer.ready(p) && s.catchUpWith(ctx, peer, p, answer.vectors[i]) != nil {
+			if answer.ready(p) && ae.catchUpWith(ctx, peer, p, answer.vectors[i]) != nil {
 				return
 			}
 		}

@@ -16,21 +16,21 @@ import (
 
 // dropProved drops hints and moved copies if every owner is ready and has all their writes. The
 // owners' earlier answers may be out of date, so it asks them again.
-func (s *Store) dropProved(ids []store.Partition) error {
-	proofs, err := s.proofs(ids)
+func (ae *antiEntropy) dropProved(ids []store.Partition) error {
+	proofs, err := ae.proofs(ids)
 	for _, id := range ids {
-		hint := s.partitions[id].record().hinted > 0
+		hint := ae.partitions[id].record().hinted > 0
 		if hint && fault.DropHint.IsOn() || !hint && fault.DropCopyEarly.IsOn() {
-			proofs[id] = s.partitions[id].snapshot()
+			proofs[id] = ae.partitions[id].snapshot()
 		}
 		if proofs[id] == nil {
 			continue
 		}
 		w := &dropWork{partition: id, proved: proofs[id], done: make(chan error, 1)}
-		if err := s.do(s.ctx, w); err != nil {
+		if err := ae.applier.do(ae.ctx, w); err != nil {
 			return err
 		}
-		if err := s.finishDrop(s.ctx, id); err != nil {
+		if err := ae.finishDrop(ae.ctx, id); err != nil {
 			return err
 		}
 	}
@@ -39,23 +39,25 @@ func (s *Store) dropProved(ids []store.Partition) error {
 
 // proofs asks the owners of partitions for their vectors. For each partition that all its
 // owners are ready to serve, it returns this node's vector if all of them cover it.
-func (s *Store) proofs(ids []store.Partition) (map[store.Partition]*causal.Vector, error) {
+func (ae *antiEntropy) proofs(ids []store.Partition) (map[store.Partition]*causal.Vector, error) {
 	proved := map[store.Partition]*causal.Vector{}
 	asked := map[p2p.NodeID][]store.Partition{}
 	for _, id := range ids {
-		owners := s.placement.Load().sets[id].owners
-		cannotConfirm := func(o p2p.NodeID) bool { return s.partitions[id].peerMayLack(o) || !s.alive(o) } // without sending a request
+		owners := ae.placement.Load().sets[id].owners
+		cannotConfirm := func(o p2p.NodeID) bool { // without sending a request
+			return ae.partitions[id].peerMayLack(o) || !ae.net.alive(o)
+		}
 		if len(owners) == 0 || slices.ContainsFunc(owners, cannotConfirm) {
 			continue
 		}
-		proved[id] = s.partitions[id].snapshot()
+		proved[id] = ae.partitions[id].snapshot()
 		for _, o := range owners {
 			asked[o] = append(asked[o], id)
 		}
 	}
 	for owner, ps := range asked {
 		for chunk := range slices.Chunk(ps, wire.MaxVectors) {
-			answer, err := s.exchangeVectors(s.ctx, owner, chunk)
+			answer, err := ae.exchangeVectors(ae.ctx, owner, chunk)
 			if err != nil {
 				return map[store.Partition]*causal.Vector{}, err
 			}
@@ -108,16 +110,17 @@ func lastOf(d causal.Dot, r causal.Replica) uint64 {
 }
 
 // finishDrop deletes the entries of a dropped copy.
-func (s *Store) finishDrop(ctx context.Context, id store.Partition) error {
-	for w := (&sweepWork{partition: id, done: make(chan error, 1)}); s.partitions[id].record().dropping; w.after = w.reached {
+func (ae *antiEntropy) finishDrop(ctx context.Context, id store.Partition) error {
+	w := &sweepWork{partition: id, done: make(chan error, 1)}
+	for ; ae.partitions[id].record().dropping; w.after = w.reached {
 		began := time.Now()
-		if err := s.do(ctx, w); err != nil {
+		if err := ae.applier.do(ctx, w); err != nil {
 			return err
 		}
-		s.yield(ctx, began)
+		ae.applier.yield(ctx, began)
 	}
-	if s.stores(id) { // it is needed again by now
-		s.kicks.all()
+	if ae.stores(id) { // it is needed again by now
+		ae.kicks.all()
 	}
 	return nil
 }

@@ -49,8 +49,8 @@ var (
 
 // fetch copies the dots in theirs that are missing here, page by page. The vector records
 // the progress, so an interrupted fetch resumes where it stopped.
-func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, theirs *causal.Vector) error {
-	p := s.partitions[id]
+func (ae *antiEntropy) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, theirs *causal.Vector) error {
+	p := ae.partitions[id]
 	if p.missing(theirs).Empty() {
 		return nil
 	}
@@ -58,11 +58,11 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 		return errBusy
 	}
 	defer p.fetching.Unlock()
-	if err := s.inherit(ctx, peer, id, p.missing(theirs)); err != nil {
+	if err := ae.inherit(ctx, peer, id, p.missing(theirs)); err != nil {
 		return err
 	}
 	commits := p.commits.Load()
-	err := s.fetchPages(ctx, peer, id, theirs)
+	err := ae.fetchPages(ctx, peer, id, theirs)
 	if err != nil && p.commits.Load() != commits {
 		p.setSuspect(true) // rows may stay ahead of the vector, and only a repair passes those on
 	}
@@ -70,8 +70,10 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 }
 
 // fetchPages is fetch for a caller that holds partition.fetching.
-func (s *Store) fetchPages(ctx context.Context, peer p2p.NodeID, id store.Partition, theirs *causal.Vector) error {
-	p := s.partitions[id]
+func (ae *antiEntropy) fetchPages(
+	ctx context.Context, peer p2p.NodeID, id store.Partition, theirs *causal.Vector,
+) error {
+	p := ae.partitions[id]
 	transfer := p.beginTransfer(peer, time.Now())
 	defer p.endTransfer()
 	_, generation := p.context()
@@ -89,10 +91,10 @@ func (s *Store) fetchPages(ctx context.Context, peer p2p.NodeID, id store.Partit
 			missing.Add(last.dot)
 		}
 		began := time.Now()
-		pg, err := s.fetchPage(ctx, peer, id, missing, skip)
+		pg, err := ae.fetchPage(ctx, peer, id, missing, skip)
 		if errors.Is(err, errPruned) {
 			last = pageDot{}
-			if err := s.takeSnapshot(ctx, peer, id, transfer); err != nil {
+			if err := ae.takeSnapshot(ctx, peer, id, transfer); err != nil {
 				return err
 			}
 			continue
@@ -104,34 +106,36 @@ func (s *Store) fetchPages(ctx context.Context, peer p2p.NodeID, id store.Partit
 			return errNoProgress
 		}
 		last = pg.dots[len(pg.dots)-1]
-		if err := s.submit(ctx, pg); err != nil {
+		if err := ae.applier.submit(ctx, pg); err != nil {
 			return err
 		}
 		if err := <-pg.done; err != nil {
 			return err
 		}
-		s.metrics.fetched.Add(float64(len(pg.dots) - min(last.rest, 1)))
-		s.metrics.fetchedBytes.Add(float64(pg.bytes))
+		ae.metrics.fetched.Add(float64(len(pg.dots) - min(last.rest, 1)))
+		ae.metrics.fetchedBytes.Add(float64(pg.bytes))
 		transfer.Add(len(pg.rows), pg.bytes)
-		s.yield(ctx, began)
+		ae.applier.yield(ctx, began)
 	}
 }
 
 // errPruned is returned for dots that a peer has applied but no longer logs.
 var errPruned = errors.New("replica: a snapshot must come first")
 
-func (s *Store) fetchPage(ctx context.Context, peer p2p.NodeID, p store.Partition, missing *causal.Vector, skip int) (*page, error) {
+func (ae *antiEntropy) fetchPage(
+	ctx context.Context, peer p2p.NodeID, p store.Partition, missing *causal.Vector, skip int,
+) (*page, error) {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	var reply fetchReply
 	request := fetchRequest{Partition: p, Missing: missing.Append(nil), Partial: true, Skip: skip}
-	if err := s.call(ctx, peer, protoFetch, request, &reply); err != nil {
+	if err := ae.net.call(ctx, peer, protoFetch, request, &reply); err != nil {
 		return nil, err
 	}
 	if reply.Pruned {
 		return nil, errPruned
 	}
-	pg, err := readPage(p, reply, s.partitionOf)
+	pg, err := readPage(p, reply, ae.partitionOf)
 	if err != nil {
 		return nil, err
 	}
@@ -204,22 +208,22 @@ func readRows(p store.Partition, encoded [][]byte, partitionOf func(store.Slot) 
 // handleFetch collects a page. It reads the context before the rows. The context may be
 // older than the rows but never newer, since a birth that is in the context but not yet
 // in the rows would look removed.
-func (s *Store) handleFetch(_ context.Context, _ p2p.NodeID, request fetchRequest) (fetchReply, error) {
-	if int(request.Partition) >= len(s.partitions) || request.Skip < 0 {
+func (ae *antiEntropy) handleFetch(_ context.Context, _ p2p.NodeID, request fetchRequest) (fetchReply, error) {
+	if int(request.Partition) >= len(ae.partitions) || request.Skip < 0 {
 		return fetchReply{}, wire.ErrMalformed
 	}
 	wanted, _, err := causal.ConsumeVector(request.Missing)
 	if err != nil {
 		return fetchReply{}, err
 	}
-	p := s.partitions[request.Partition]
+	p := ae.partitions[request.Partition]
 	if !p.record().base.Intersect(wanted).Empty() && !fault.SkipStability.IsOn() {
 		return fetchReply{Pruned: true}, nil
 	}
 	mine, generation := p.context()
 	b := pageBuilder{partition: request.Partition, mine: mine, splits: request.Partial, skip: request.Skip, sent: map[store.Key]bool{}}
 	b.reply.Context = b.mine.Append(nil)
-	err = s.engine.View(func(snapshot store.Snapshot) error {
+	err = ae.engine.View(func(snapshot store.Snapshot) error {
 		for _, replica := range wanted.Replicas() {
 			for _, r := range wanted.Ranges(replica) {
 				if b.bytes > maxPage {

@@ -36,20 +36,22 @@ type progressReply struct {
 }
 
 // handleProgress reads the vector before the log, so each of its dots is logged or finished.
-func (s *Store) handleProgress(_ context.Context, _ p2p.NodeID, id store.Partition) (reply progressReply, err error) {
-	if int(id) >= len(s.partitions) {
+func (ae *antiEntropy) handleProgress(
+	_ context.Context, _ p2p.NodeID, id store.Partition,
+) (reply progressReply, err error) {
+	if int(id) >= len(ae.partitions) {
 		return reply, wire.ErrMalformed
 	}
-	vector := s.partitions[id].snapshot()
-	if rec := s.partitions[id].record(); rec.hinted > 0 || rec.hadHints {
+	vector := ae.partitions[id].snapshot()
+	if rec := ae.partitions[id].record(); rec.hinted > 0 || rec.hadHints {
 		return reply, nil // the stages pass hints without processing them
 	}
-	err = s.engine.View(func(snapshot store.Snapshot) error {
-		changes, all, err := s.unfinished(snapshot, id)
+	err = ae.engine.View(func(snapshot store.Snapshot) error {
+		changes, all, err := ae.unfinished(snapshot, id)
 		if err != nil || !all {
 			return err
 		}
-		reply = progressReply{Vector: vector.Append(nil), Rules: s.cfg.Rules}
+		reply = progressReply{Vector: vector.Append(nil), Rules: ae.cfg.Rules}
 		if len(changes) > 0 && !fault.DropUnfinished.IsOn() {
 			reply.Unfinished = appendChanges(nil, changes)
 		}
@@ -60,8 +62,10 @@ func (s *Store) handleProgress(_ context.Context, _ p2p.NodeID, id store.Partiti
 
 // unfinished returns the changes of a partition that some stage has yet to process, with the keys that
 // concern it. all is false if there are too many.
-func (s *Store) unfinished(snapshot store.Snapshot, id store.Partition) (changes []store.Change, all bool, err error) {
-	stages, cursors, from := s.cfg.Stages, make([]uint64, len(s.cfg.Stages)), s.changes.Last()
+func (ae *antiEntropy) unfinished(
+	snapshot store.Snapshot, id store.Partition,
+) (changes []store.Change, all bool, err error) {
+	stages, cursors, from := ae.cfg.Stages, make([]uint64, len(ae.cfg.Stages)), ae.copies.changes.Last()
 	for i, stage := range stages {
 		if cursors[i], err = readCursor(snapshot, stage.Consumer); err != nil {
 			return nil, false, err
@@ -69,7 +73,7 @@ func (s *Store) unfinished(snapshot store.Snapshot, id store.Partition) (changes
 		from = min(from, cursors[i])
 	}
 	size, searched := 0, 0
-	err = snapshotReader{copies: s.localCopies, snapshot: snapshot}.Changes(from, func(c store.Change) bool {
+	err = snapshotReader{copies: ae.copies, snapshot: snapshot}.Changes(from, func(c store.Change) bool {
 		if searched += len(c.Keys); c.Partition != id {
 			return searched <= maxSearched
 		}
@@ -91,19 +95,19 @@ func (s *Store) unfinished(snapshot store.Snapshot, id store.Partition) (changes
 
 // inherit takes over a peer's progress before the missing dots are fetched from it. Only a copy that has
 // never been complete does so. Any other may have writes that the peer's stages did not see.
-func (s *Store) inherit(ctx context.Context, peer p2p.NodeID, id store.Partition, missing *causal.Vector) error {
-	if rec := s.partitions[id].record(); len(s.cfg.Stages) == 0 || rec.complete || rec.inherited.Covers(missing) {
+func (ae *antiEntropy) inherit(ctx context.Context, peer p2p.NodeID, id store.Partition, missing *causal.Vector) error {
+	if rec := ae.partitions[id].record(); len(ae.cfg.Stages) == 0 || rec.complete || rec.inherited.Covers(missing) {
 		return nil
 	}
-	p := s.partitions[id]
+	p := ae.partitions[id]
 	if p.noProgress.peer == peer && time.Since(p.noProgress.at) < askAgainAfter {
 		return nil
 	}
 	within, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	var reply progressReply
-	err := s.call(within, peer, protoProgress, id, &reply)
-	if errors.Is(err, wire.ErrNotServing) || err == nil && (reply.Vector == nil || reply.Rules < s.cfg.Rules) {
+	err := ae.net.call(within, peer, protoProgress, id, &reply)
+	if errors.Is(err, wire.ErrNotServing) || err == nil && (reply.Vector == nil || reply.Rules < ae.cfg.Rules) {
 		p.noProgress.peer, p.noProgress.at = peer, time.Now()
 		return nil // the peer runs an earlier release, or cannot tell
 	}
@@ -117,13 +121,13 @@ func (s *Store) inherit(ctx context.Context, peer p2p.NodeID, id store.Partition
 	if err != nil {
 		return err
 	}
-	elsewhere := func(k store.Key) bool { return s.partitionOf(k.Slot) != id }
+	elsewhere := func(k store.Key) bool { return ae.partitionOf(k.Slot) != id }
 	for _, c := range w.unfinished {
 		if c.Partition != id || !c.Dot.IsZero() || slices.ContainsFunc(c.Keys, elsewhere) {
 			return wire.ErrMalformed
 		}
 	}
-	return s.do(ctx, w)
+	return ae.applier.do(ctx, w)
 }
 
 // inheritWork logs a peer's unfinished changes, and records its vector in the same commit.

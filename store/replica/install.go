@@ -52,7 +52,7 @@ func (s *Store) install(v *ring.View) error {
 	if previous == nil {
 		close(s.known)
 	}
-	s.kicks.all()
+	s.antiEntropy.kicks.all()
 	return nil
 }
 

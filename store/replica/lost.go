@@ -17,40 +17,40 @@ import (
 
 // seekCopies asks a peer for the partitions of which no reachable owner has a complete copy. The peer may be a
 // previous owner.
-func (s *Store) seekCopies(peer p2p.NodeID, place *placement) error {
+func (ae *antiEntropy) seekCopies(peer p2p.NodeID, place *placement) error {
 	var sought []store.Partition
 	for i, set := range place.sets {
 		isShared := slices.Contains(set.peers, peer) // the round has compared it already
-		if place.hold[i] && !isShared && s.lacksSource(s.partitions[i], set) {
+		if place.hold[i] && !isShared && ae.lacksSource(ae.partitions[i], set) {
 			sought = append(sought, store.Partition(i))
 		}
 	}
-	return s.reconcileAll(peer, sought)
+	return ae.reconcileAll(peer, sought)
 }
 
 // lacksSource reports whether a copy has caught up with the reachable owners, and is as incomplete as they are.
-func (s *Store) lacksSource(p *partition, set *ownerSet) bool {
+func (ae *antiEntropy) lacksSource(p *partition, set *ownerSet) bool {
 	if p.ready() {
 		return false
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return !p.rec.complete && s.hasCovered(p, set.owners) && !slices.ContainsFunc(set.owners, p.wasComplete)
+	return !p.rec.complete && ae.hasCovered(p, set.owners) && !slices.ContainsFunc(set.owners, p.wasComplete)
 }
 
 // CompleteCopies asks all reachable members, and returns for each partition those that have a complete copy,
 // including this node. It also returns the members that did not answer. This node must know the ring.
-func (s *Store) CompleteCopies(ctx context.Context) (holders [][]p2p.NodeID, silent []p2p.NodeID) {
-	holders = make([][]p2p.NodeID, len(s.partitions))
-	all := make([]store.Partition, len(s.partitions))
-	for i, p := range s.partitions {
+func (ae *antiEntropy) CompleteCopies(ctx context.Context) (holders [][]p2p.NodeID, silent []p2p.NodeID) {
+	holders = make([][]p2p.NodeID, len(ae.partitions))
+	all := make([]store.Partition, len(ae.partitions))
+	for i, p := range ae.partitions {
 		if all[i] = store.Partition(i); p.record().complete {
-			holders[i] = append(holders[i], s.cfg.Self)
+			holders[i] = append(holders[i], ae.cfg.Self)
 		}
 	}
-	for _, peer := range s.peers() {
+	for _, peer := range ae.net.peers() {
 		for ps := range slices.Chunk(all, wire.MaxVectors) {
-			answer, err := s.exchangeVectors(ctx, peer, ps)
+			answer, err := ae.exchangeVectors(ctx, peer, ps)
 			if err != nil {
 				silent = append(silent, peer)
 				break

@@ -61,13 +61,15 @@ func (s *Store) fetchQuorum(ctx context.Context, p store.Partition, everyone boo
 const busyRetry = 10 * time.Millisecond
 
 // catchUpWith fetches a peer's writes to a partition that this node lacks.
-func (s *Store) catchUpWith(ctx context.Context, peer p2p.NodeID, p store.Partition, theirs *causal.Vector) error {
+func (ae *antiEntropy) catchUpWith(
+	ctx context.Context, peer p2p.NodeID, p store.Partition, theirs *causal.Vector,
+) error {
 	for {
-		err := s.fetch(ctx, peer, p, theirs)
+		err := ae.fetch(ctx, peer, p, theirs)
 		if !errors.Is(err, errBusy) {
 			return err
 		}
-		applied := s.applied.wait()
+		applied := ae.copies.applied.wait()
 		select {
 		case <-applied:
 		case <-time.After(busyRetry):

@@ -40,22 +40,22 @@ type compareReply struct {
 var errUnsettled = errors.New("replica: the partition has writes in progress")
 
 // handleCompare compares the rows. If they differ, this node starts a repair too.
-func (s *Store) handleCompare(_ context.Context, _ p2p.NodeID, request compareRequest) (compareReply, error) {
-	if int(request.Partition) >= len(s.partitions) {
+func (ae *antiEntropy) handleCompare(_ context.Context, _ p2p.NodeID, request compareRequest) (compareReply, error) {
+	if int(request.Partition) >= len(ae.partitions) {
 		return compareReply{}, wire.ErrMalformed
 	}
-	if !s.stores(request.Partition) {
+	if !ae.stores(request.Partition) {
 		return compareReply{}, wire.ErrNotServing
 	}
-	if s.partitions[request.Partition].vectorDigest() != request.Vector {
+	if ae.partitions[request.Partition].vectorDigest() != request.Vector {
 		return compareReply{}, nil
 	}
-	vector, rows, err := s.fingerprint(request.Partition)
+	vector, rows, err := ae.fingerprint(request.Partition)
 	if errors.Is(err, errUnsettled) || err == nil && vector != request.Vector {
 		return compareReply{}, nil
 	}
 	if err == nil && rows != request.Rows {
-		s.partitions[request.Partition].setSuspect(true)
+		ae.partitions[request.Partition].setSuspect(true)
 	}
 	return compareReply{Comparable: true, Same: rows == request.Rows}, err
 }
@@ -73,15 +73,15 @@ const digestLifetime = 10 * time.Second
 
 // fingerprint returns the digests of a partition's vector and of the rows that belong to
 // it.
-func (s *Store) fingerprint(id store.Partition) (vector, rows uint64, err error) {
-	p := s.partitions[id]
+func (ae *antiEntropy) fingerprint(id store.Partition) (vector, rows uint64, err error) {
+	p := ae.partitions[id]
 	last := &p.lastDigest
 	last.mu.Lock()
 	defer last.mu.Unlock()
 	commits := p.commits.Load()
 	vector = p.vectorDigest()
 	if last.commits != commits || time.Since(last.at) > digestLifetime {
-		if rows, _, err = s.Digest(id); err != nil {
+		if rows, _, err = ae.copies.Digest(id); err != nil {
 			return 0, 0, err
 		}
 		last.rows, last.commits, last.at = rows, commits, time.Now()
@@ -106,18 +106,18 @@ func (p *partition) isSuspect() bool {
 
 // repair compares the rows of a partition with those of every reachable owner. Rows can
 // only be compared while the vectors are equal; otherwise repair is called again later.
-func (s *Store) repair(id store.Partition) error {
-	vector, rows, err := s.fingerprint(id)
+func (ae *antiEntropy) repair(id store.Partition) error {
+	vector, rows, err := ae.fingerprint(id)
 	if err != nil {
 		return err
 	}
-	for _, peer := range s.placement.Load().sets[id].peers {
-		if !s.alive(peer) {
+	for _, peer := range ae.placement.Load().sets[id].peers {
+		if !ae.net.alive(peer) {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(s.ctx, syncTimeout)
+		ctx, cancel := context.WithTimeout(ae.ctx, syncTimeout)
 		var reply compareReply
-		err = s.call(ctx, peer, protoCompare, compareRequest{Partition: id, Vector: vector, Rows: rows}, &reply)
+		err = ae.net.call(ctx, peer, protoCompare, compareRequest{Partition: id, Vector: vector, Rows: rows}, &reply)
 		cancel()
 		if err != nil || !reply.Comparable {
 			return err
@@ -125,23 +125,24 @@ func (s *Store) repair(id store.Partition) error {
 		if reply.Same {
 			continue
 		}
-		s.log.Info("rows differ despite equal version vectors; copying the peer's rows", "peer", peer.Short(), "partition", id)
-		s.metrics.repairs.Inc()
-		return s.takeRows(s.ctx, peer, id) // and compare again later
+		ae.log.Info("rows differ despite equal version vectors; copying the peer's rows",
+			"peer", peer.Short(), "partition", id)
+		ae.metrics.repairs.Inc()
+		return ae.takeRows(ae.ctx, peer, id) // and compare again later
 	}
-	s.partitions[id].setSuspect(false)
+	ae.partitions[id].setSuspect(false)
 	return nil
 }
 
 // takeRows merges the rows of a peer as in a snapshot, but without its base.
-func (s *Store) takeRows(ctx context.Context, peer p2p.NodeID, id store.Partition) error {
+func (ae *antiEntropy) takeRows(ctx context.Context, peer p2p.NodeID, id store.Partition) error {
 	for after := []byte(nil); ; {
-		w, err := s.snapshotPage(ctx, peer, snapshotRequest{Partition: id, After: after})
+		w, err := ae.snapshotPage(ctx, peer, snapshotRequest{Partition: id, After: after})
 		if err != nil {
 			return err
 		}
 		w.rowsOnly = true
-		if err := s.do(ctx, w); err != nil || len(w.reached) == 0 {
+		if err := ae.applier.do(ctx, w); err != nil || len(w.reached) == 0 {
 			return err
 		}
 		after = w.reached
@@ -178,9 +179,9 @@ func (lc *localCopies) Digest(p store.Partition) (digest uint64, rows int, err e
 
 // Repair compares this node with all reachable members: the vectors immediately, and the
 // rows of each partition as soon as no writes arrive for it.
-func (s *Store) Repair() {
-	for _, p := range s.partitions {
+func (ae *antiEntropy) Repair() {
+	for _, p := range ae.partitions {
 		p.setSuspect(true)
 	}
-	s.kicks.all()
+	ae.kicks.all()
 }

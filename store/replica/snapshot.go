@@ -34,11 +34,11 @@ type snapshotReply struct {
 }
 
 // handleSnapshot collects a page. Like handleFetch, it reads the context before the rows.
-func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshotRequest) (snapshotReply, error) {
-	if int(request.Partition) >= len(s.partitions) {
+func (ae *antiEntropy) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshotRequest) (snapshotReply, error) {
+	if int(request.Partition) >= len(ae.partitions) {
 		return snapshotReply{}, wire.ErrMalformed
 	}
-	p := s.partitions[request.Partition]
+	p := ae.partitions[request.Partition]
 	rec := p.record()
 	mine, generation := p.context()
 	reply := snapshotReply{Context: mine.Append(nil), Overdue: rec.overdue.encode()}
@@ -54,8 +54,8 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 		reply.Base = rec.base.Append(nil)
 	}
 	size, encoded := 0, make([]byte, 0, maxPage)
-	err := s.engine.View(func(snapshot store.Snapshot) error {
-		return s.scanPartition(snapshot, request.Partition, request.After, func(key, value []byte) (bool, error) {
+	err := ae.engine.View(func(snapshot store.Snapshot) error {
+		return ae.copies.scanPartition(snapshot, request.Partition, request.After, func(key, value []byte) (bool, error) {
 			k, err := parseDataKey(key)
 			if err != nil {
 				return false, err
@@ -102,53 +102,57 @@ func (lc *localCopies) scanPartition(
 
 // takeSnapshot copies all rows of a partition from a peer that no longer logs some of the
 // missing dots. It resumes an interrupted snapshot, even one from another peer.
-func (s *Store) takeSnapshot(ctx context.Context, peer p2p.NodeID, id store.Partition, transfer *inspect.Progress) error {
+func (ae *antiEntropy) takeSnapshot(
+	ctx context.Context, peer p2p.NodeID, id store.Partition, transfer *inspect.Progress,
+) error {
 	transfer.MarkSnapshot()
-	s.metrics.snapshots.Inc()
-	for p := s.partitions[id]; !p.canFinishSnapshot(); {
+	ae.metrics.snapshots.Inc()
+	for p := ae.partitions[id]; !p.canFinishSnapshot(); {
 		began := time.Now()
 		request := snapshotRequest{Partition: id}
 		if sn := p.record().snapshot; sn != nil {
 			request.After, request.Stable = sn.after, sn.stable.Append(nil)
 		}
-		w, err := s.snapshotPage(ctx, peer, request)
+		w, err := ae.snapshotPage(ctx, peer, request)
 		if errors.Is(err, wire.ErrNotServing) && len(request.After) > 0 {
 			// This peer lacks some of the base with which the snapshot began: start
 			// again.
-			w, err = s.snapshotPage(ctx, peer, snapshotRequest{Partition: id})
+			w, err = ae.snapshotPage(ctx, peer, snapshotRequest{Partition: id})
 		}
 		if err != nil {
 			return err
 		}
-		if err := s.do(ctx, w); err != nil {
+		if err := ae.applier.do(ctx, w); err != nil {
 			return err
 		}
-		s.metrics.fetchedBytes.Add(float64(w.bytes))
+		ae.metrics.fetchedBytes.Add(float64(w.bytes))
 		transfer.Add(len(w.rows), w.bytes)
-		if s.placement.Load().own[id] {
-			s.yield(ctx, began)
+		if ae.placement.Load().own[id] {
+			ae.applier.yield(ctx, began)
 		} else {
-			s.Pace(ctx, began) // the owners serve meanwhile
+			ae.applier.Pace(ctx, began) // the owners serve meanwhile
 		}
 		if len(w.reached) == 0 {
 			break // maintenance may have finished it already, and the next turn would begin another
 		}
 	}
-	return s.finishSnapshot(ctx, id)
+	return ae.finishSnapshot(ctx, id)
 }
 
-func (s *Store) snapshotPage(ctx context.Context, peer p2p.NodeID, request snapshotRequest) (*snapshotPage, error) {
+func (ae *antiEntropy) snapshotPage(
+	ctx context.Context, peer p2p.NodeID, request snapshotRequest,
+) (*snapshotPage, error) {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	var reply snapshotReply
-	if err := s.call(ctx, peer, protoSnapshot, request, &reply); err != nil {
+	if err := ae.net.call(ctx, peer, protoSnapshot, request, &reply); err != nil {
 		return nil, err
 	}
-	return s.readSnapshotPage(request, reply)
+	return ae.readSnapshotPage(request, reply)
 }
 
 // readSnapshotPage decodes a page and checks that it answers the request.
-func (s *Store) readSnapshotPage(request snapshotRequest, reply snapshotReply) (*snapshotPage, error) {
+func (ae *antiEntropy) readSnapshotPage(request snapshotRequest, reply snapshotReply) (*snapshotPage, error) {
 	w := &snapshotPage{partition: request.Partition, after: request.After, last: reply.Last, done: make(chan error, 1)}
 	var err error
 	if w.theirs, _, err = causal.ConsumeVector(reply.Context); err != nil {
@@ -167,10 +171,10 @@ func (s *Store) readSnapshotPage(request snapshotRequest, reply snapshotReply) (
 	if w.overdue, err = decodeOverdue(reply.Overdue); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(w.overdue, func(t touched) bool { return s.partitionOf(t.key.Slot) != request.Partition }) {
+	if slices.ContainsFunc(w.overdue, func(t touched) bool { return ae.partitionOf(t.key.Slot) != request.Partition }) {
 		return nil, wire.ErrMalformed
 	}
-	if w.rows, w.bytes, err = readRows(request.Partition, reply.Rows, s.partitionOf); err != nil {
+	if w.rows, w.bytes, err = readRows(request.Partition, reply.Rows, ae.partitionOf); err != nil {
 		return nil, err
 	}
 	for i := 1; i < len(w.rows); i++ {

@@ -27,10 +27,10 @@ func (p *partition) canFinishSnapshot() bool {
 }
 
 // finishSnapshot runs the phases that remain after all rows have arrived.
-func (s *Store) finishSnapshot(ctx context.Context, id store.Partition) error {
-	for s.partitions[id].canFinishSnapshot() {
+func (ae *antiEntropy) finishSnapshot(ctx context.Context, id store.Partition) error {
+	for ae.partitions[id].canFinishSnapshot() {
 		w := &snapshotCleanup{partition: id, done: make(chan error, 1)}
-		if err := s.do(ctx, w); err != nil {
+		if err := ae.applier.do(ctx, w); err != nil {
 			return fmt.Errorf("partition %d: finishing a snapshot: %w", id, err)
 		}
 	}
@@ -39,25 +39,25 @@ func (s *Store) finishSnapshot(ctx context.Context, id store.Partition) error {
 
 // abandonSnapshot ends an interrupted snapshot if no owner has its writes any more, since nothing would resume it.
 // The rows that it has brought are then ahead of the vector, which a repair evens out.
-func (s *Store) abandonSnapshot(id store.Partition) error {
-	p := s.partitions[id]
+func (ae *antiEntropy) abandonSnapshot(id store.Partition) error {
+	p := ae.partitions[id]
 	if !p.fetching.TryLock() {
 		return nil
 	}
 	defer p.fetching.Unlock()
-	if !s.isSnapshotLost(id) {
+	if !ae.isSnapshotLost(id) {
 		return nil
 	}
 	p.setSuspect(true)
-	return s.do(s.ctx, &snapshotCleanup{partition: id, abandon: true, done: make(chan error, 1)})
+	return ae.applier.do(ae.ctx, &snapshotCleanup{partition: id, abandon: true, done: make(chan error, 1)})
 }
 
-func (s *Store) isSnapshotLost(id store.Partition) bool {
-	peers := s.placement.Load().sets[id].peers
-	if slices.ContainsFunc(peers, func(peer p2p.NodeID) bool { return !s.alive(peer) }) {
+func (ae *antiEntropy) isSnapshotLost(id store.Partition) bool {
+	peers := ae.placement.Load().sets[id].peers
+	if slices.ContainsFunc(peers, func(peer p2p.NodeID) bool { return !ae.net.alive(peer) }) {
 		return false
 	}
-	p := s.partitions[id]
+	p := ae.partitions[id]
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	mayHaveMore := func(peer p2p.NodeID) bool { return p.theirs[peer] == nil || !p.vector.Covers(p.theirs[peer]) }

@@ -22,40 +22,40 @@ const (
 
 // runMaintenance does background work: it prunes stable dots from the logs, drops copies that are
 // no longer needed, finishes snapshots, and repairs.
-func (s *Store) runMaintenance() {
+func (ae *antiEntropy) runMaintenance() {
 	select {
-	case <-s.known:
-	case <-s.ctx.Done():
+	case <-ae.known:
+	case <-ae.ctx.Done():
 		return
 	}
-	for sleep(s.ctx, hlc.UntilNext(time.Now(), s.cfg.SyncEvery)) { // aligned with the node's other timers
+	for sleep(ae.ctx, hlc.UntilNext(time.Now(), ae.cfg.SyncEvery)) { // aligned with the node's other timers
 		now := time.Now()
 		var extra []store.Partition
-		first := rand.N(len(s.partitions)) // so that every partition gets a turn at repairing
-		for i := range s.partitions {
-			id := store.Partition((first + i) % len(s.partitions))
-			if !s.needsMaintenance(id, now) {
+		first := rand.N(len(ae.partitions)) // so that every partition gets a turn at repairing
+		for i := range ae.partitions {
+			id := store.Partition((first + i) % len(ae.partitions))
+			if !ae.needsMaintenance(id, now) {
 				continue
 			}
-			if !s.stores(id) && !s.partitions[id].record().dropping {
+			if !ae.stores(id) && !ae.partitions[id].record().dropping {
 				extra = append(extra, id)
-			} else if err := s.maintainPartition(id, time.Since(now) < repairTime); err != nil && s.ctx.Err() == nil {
-				s.log.Debug("could not clean up a partition", "partition", id, "error", err)
+			} else if err := ae.maintainPartition(id, time.Since(now) < repairTime); err != nil && ae.ctx.Err() == nil {
+				ae.log.Debug("could not clean up a partition", "partition", id, "error", err)
 			}
 		}
-		if err := s.dropProved(extra); err != nil && s.ctx.Err() == nil {
-			s.log.Debug("could not drop stale copies", "partitions", len(extra), "error", err)
+		if err := ae.dropProved(extra); err != nil && ae.ctx.Err() == nil {
+			ae.log.Debug("could not drop stale copies", "partitions", len(extra), "error", err)
 		}
 	}
 }
 
 // needsMaintenance is a cheap check for whether a partition may need maintenance.
-func (s *Store) needsMaintenance(id store.Partition, now time.Time) bool {
-	p := s.partitions[id]
+func (ae *antiEntropy) needsMaintenance(id store.Partition, now time.Time) bool {
+	p := ae.partitions[id]
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	rest := p.rec.snapshot.canFinish(p.vector)
-	if !s.stores(id) || p.rec.dropping || rest {
+	if !ae.stores(id) || p.rec.dropping || rest {
 		return p.rec.dropping || rest || !p.vector.Empty() || p.stats.rows > 0 || p.rec.complete
 	}
 	if p.rec.snapshot != nil && p.ready() {
@@ -70,25 +70,25 @@ func (s *Store) needsMaintenance(id store.Partition, now time.Time) bool {
 // repairTime is the part of each round in which repairs may begin. They read whole partitions, and can wait.
 const repairTime = 50 * time.Millisecond
 
-func (s *Store) maintainPartition(id store.Partition, mayRepair bool) error {
-	switch p := s.partitions[id]; {
+func (ae *antiEntropy) maintainPartition(id store.Partition, mayRepair bool) error {
+	switch p := ae.partitions[id]; {
 	case p.record().dropping:
-		return s.finishDrop(s.ctx, id)
+		return ae.finishDrop(ae.ctx, id)
 	case p.canFinishSnapshot():
-		return s.finishSnapshot(s.ctx, id)
+		return ae.finishSnapshot(ae.ctx, id)
 	case p.record().snapshot != nil:
-		return s.abandonSnapshot(id)
+		return ae.abandonSnapshot(id)
 	}
-	if err := s.prune(id); err != nil || !mayRepair || !s.partitions[id].isSuspect() {
+	if err := ae.prune(id); err != nil || !mayRepair || !ae.partitions[id].isSuspect() {
 		return err
 	}
-	return s.repair(id)
+	return ae.repair(id)
 }
 
 // stable returns the dots that every current or future owner of a partition is known to have.
-func (s *Store) stable(id store.Partition) *causal.Vector {
-	set := s.placement.Load().sets[id]
-	p := s.partitions[id]
+func (ae *antiEntropy) stable(id store.Partition) *causal.Vector {
+	set := ae.placement.Load().sets[id]
+	p := ae.partitions[id]
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	common := p.vector
@@ -108,14 +108,14 @@ func (s *Store) stable(id store.Partition) *causal.Vector {
 // prune moves the dots that have become stable from the log of a partition to its base.
 // This is causal stability (Baquero, Almeida, Shoker 2014). A node that still needs
 // pruned dots, because it lost or never had them, takes a snapshot.
-func (s *Store) prune(id store.Partition) error {
-	stable := s.stable(id)
+func (ae *antiEntropy) prune(id store.Partition) error {
+	stable := ae.stable(id)
 	for {
-		if s.partitions[id].record().base.Covers(stable) {
+		if ae.partitions[id].record().base.Covers(stable) {
 			return nil
 		}
 		w := &pruneWork{partition: id, stable: stable, done: make(chan error, 1)}
-		if err := s.do(s.ctx, w); err != nil {
+		if err := ae.applier.do(ae.ctx, w); err != nil {
 			return err
 		}
 		if w.pruned < pruneChunk/2 {

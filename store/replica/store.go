@@ -121,6 +121,7 @@ type Store struct {
 	*replicator
 	*changeStream
 	*applier
+	*antiEntropy
 
 	lastStop      orderlyStop
 	awaitingProof atomic.Bool // its witness is reachable, and has not answered yet
@@ -130,12 +131,6 @@ type Store struct {
 	membership *membership.Manager
 
 	vectorQueries vectorQueries
-	kicks         kickQueue
-	syncing       syncing
-
-	covered  broadcast // this node has caught up further with a peer
-	progress signal    // some partitions have caught up
-
 }
 
 // Open starts a Store on an engine. It registers its handlers with the transport and returns
@@ -188,10 +183,10 @@ func (s *Store) start() {
 	s.done.Go(s.replicator.runThrottled)
 	s.done.Go(s.replicator.runPusher)
 	s.done.Go(func() { s.network.runWatch(s.replicator.outbox.recheck) })
-	s.done.Go(s.runSync)
+	s.done.Go(s.antiEntropy.runSync)
 	s.done.Go(s.runMembership)
 	s.done.Go(s.runProof)
-	s.done.Go(s.runMaintenance)
+	s.done.Go(s.antiEntropy.runMaintenance)
 	s.done.Go(s.localCopies.runHeartbeat)
 	s.done.Go(s.changeStream.runWatermarks)
 	s.done.Go(s.applier.runIndexBuild)
@@ -202,7 +197,6 @@ func newStore(cfg Config) *Store {
 	b, kicks := newBase(cfg), make(kickQueue, 64)
 	s := &Store{
 		base:          b,
-		kicks:         kicks,
 		vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
 	}
 	s.changeLog = &changeLog{base: b}
@@ -211,6 +205,7 @@ func newStore(cfg Config) *Store {
 	s.replicator = newReplicator(b, s.network)
 	s.changeStream = newChangeStream(b, s.localCopies, s.network)
 	s.applier = newApplier(b, s.localCopies, s.network, s.replicator, s.changeStream)
+	s.antiEntropy = newAntiEntropy(b, s.localCopies, s.network, s.applier, kicks)
 	s.changeStream.await = s.awaitDemands
 	return s
 }
@@ -288,15 +283,15 @@ func (s *Store) register() {
 	nw.links.Handle(protoBundle, nw.guarded(nw.afterJoin(s.applier.handleBundle)))
 	nw.links.Handle(protoPush, nw.guarded(nw.afterJoin(s.applier.handlePush)))
 	nw.links.Handle(protoHold, nw.guarded(nw.afterJoin(s.applier.handleHold)))
-	handle(nw, protoSync, s.handleSync)
-	handle(nw, protoVecs, s.handleVecs)
-	handle(nw, protoFetch, s.handleFetch)
-	handle(nw, protoSnapshot, s.handleSnapshot)
-	handle(nw, protoProgress, s.handleProgress)
+	handle(nw, protoSync, s.antiEntropy.handleSync)
+	handle(nw, protoVecs, s.antiEntropy.handleVecs)
+	handle(nw, protoFetch, s.antiEntropy.handleFetch)
+	handle(nw, protoSnapshot, s.antiEntropy.handleSnapshot)
+	handle(nw, protoProgress, s.antiEntropy.handleProgress)
 	handle(nw, protoSeen, s.handleSeen)
 	handle(nw, protoStopped, s.handleStopped)
 	handle(nw, protoStarted, s.handleStarted)
-	handle(nw, protoCompare, s.handleCompare)
+	handle(nw, protoCompare, s.antiEntropy.handleCompare)
 	handle(nw, protoRead, unlessDraining(nw, s.handleRead))
 	handle(nw, protoLookup, unlessDraining(nw, s.handleLookup))
 	handle(nw, protoRenew, unlessDraining(nw, s.changeStream.publisher.HandleRenew))

@@ -23,6 +23,24 @@ const (
 	fewMissing      = 4096                   // inFlight applies if fewer dots are missing
 )
 
+// antiEntropy compares this node's copies with those of its peers and fetches what is missing. From what it learns of
+// their vectors, it opens copies to reads, prunes their logs, repairs them and drops them.
+type antiEntropy struct {
+	*base
+	copies  *localCopies
+	net     *network
+	applier *applier
+
+	kicks    kickQueue
+	syncing  syncing
+	covered  broadcast // this node has caught up further with a peer
+	progress signal    // some partitions have caught up
+}
+
+func newAntiEntropy(b *base, copies *localCopies, net *network, ap *applier, kicks kickQueue) *antiEntropy {
+	return &antiEntropy{base: b, copies: copies, net: net, applier: ap, kicks: kicks}
+}
+
 // kick requests a round of anti-entropy soon, with one peer or, if peer is empty, with all. If
 // partitions is set, the round covers only those, in which the peer is known to be ahead of this
 // node.
@@ -155,32 +173,32 @@ func (y *syncing) silentFor(peer p2p.NodeID, now time.Time, long time.Duration) 
 }
 
 // runSync compares this node's vectors with each peer's in turn, and immediately after a kick.
-func (s *Store) runSync() {
+func (ae *antiEntropy) runSync() {
 	select {
-	case <-s.known:
-	case <-s.ctx.Done():
+	case <-ae.known:
+	case <-ae.ctx.Done():
 		return
 	}
 	last := time.Now()
 	for turn := 0; ; {
-		s.openCaughtUp()
-		timer := time.NewTimer(s.syncPause(last) - time.Since(last)) // kicks do not delay the next turn
+		ae.openCaughtUp()
+		timer := time.NewTimer(ae.syncPause(last) - time.Since(last)) // kicks do not delay the next turn
 		select {
 		case <-timer.C:
 			last = time.Now()
-			if peers := s.peers(); len(peers) > 0 {
+			if peers := ae.net.peers(); len(peers) > 0 {
 				turn++
-				s.syncWith(peers[turn%len(peers)], kick{})
-				s.syncAroundUnreachable(peers[turn%len(peers)])
+				ae.syncWith(peers[turn%len(peers)], kick{})
+				ae.syncAroundUnreachable(peers[turn%len(peers)])
 			}
-		case k := <-s.kicks:
-			for _, p := range s.peers() {
+		case k := <-ae.kicks:
+			for _, p := range ae.net.peers() {
 				if k.peer == "" || k.peer == p {
-					s.syncWith(p, k)
+					ae.syncWith(p, k)
 				}
 			}
-		case <-s.covered.wait():
-		case <-s.ctx.Done():
+		case <-ae.covered.wait():
+		case <-ae.ctx.Done():
 			timer.Stop()
 			return
 		}
@@ -190,9 +208,9 @@ func (s *Store) runSync() {
 
 // syncAroundUnreachable compares the partitions that have an unreachable owner with their other owners, except
 // one. The writes of the unreachable owner arrive only that way, and must not wait for a peer's turn.
-func (s *Store) syncAroundUnreachable(except p2p.NodeID) {
-	place := s.placement.Load()
-	unreachable := func(owner p2p.NodeID) bool { return !s.alive(owner) }
+func (ae *antiEntropy) syncAroundUnreachable(except p2p.NodeID) {
+	place := ae.placement.Load()
+	unreachable := func(owner p2p.NodeID) bool { return !ae.net.alive(owner) }
 	if !slices.ContainsFunc(place.owners, unreachable) {
 		return
 	}
@@ -201,21 +219,21 @@ func (s *Store) syncAroundUnreachable(except p2p.NodeID) {
 			continue
 		}
 		ps := slices.DeleteFunc(place.shared(peer), func(p store.Partition) bool {
-			return !s.partitions[p].ready() || !slices.ContainsFunc(place.sets[p].owners, unreachable)
+			return !ae.partitions[p].ready() || !slices.ContainsFunc(place.sets[p].owners, unreachable)
 		})
 		if len(ps) > 0 {
-			s.syncWith(peer, kick{partitions: ps})
+			ae.syncWith(peer, kick{partitions: ps})
 		}
 	}
 }
 
 // syncPause returns the time from one round to the next. It varies in steps of a fifth, so that it
 // ends when the failure detector wakes too.
-func (s *Store) syncPause(last time.Time) time.Duration {
-	if isFull := s.lackedSpaceWithin(2 * s.cfg.SyncEvery); !isFull && !s.allCaughtUp() {
+func (ae *antiEntropy) syncPause(last time.Time) time.Duration {
+	if isFull := ae.applier.lackedSpaceWithin(2 * ae.cfg.SyncEvery); !isFull && !ae.copies.allCaughtUp() {
 		return catchUpInterval
 	}
-	fifth := s.cfg.SyncEvery / 5
+	fifth := ae.cfg.SyncEvery / 5
 	return hlc.UntilNext(last, fifth) + fifth*(3+rand.N[time.Duration](3))
 }
 
@@ -232,49 +250,49 @@ func (nw *network) peers() []p2p.NodeID {
 
 // syncWith starts to fetch the writes that a peer has and this node lacks, in the partitions of the
 // kick or in all that a round finds to differ.
-func (s *Store) syncWith(peer p2p.NodeID, k kick) {
-	if s.syncing.begin(peer, k) {
-		s.spawn(func() {
-			for more := true; more; k, more = s.syncing.next(peer) {
-				if err := s.syncOnce(peer, k.partitions); err != nil && s.ctx.Err() == nil {
-					s.log.Debug("sync round failed", "peer", peer.Short(), "error", err)
+func (ae *antiEntropy) syncWith(peer p2p.NodeID, k kick) {
+	if ae.syncing.begin(peer, k) {
+		ae.spawn(func() {
+			for more := true; more; k, more = ae.syncing.next(peer) {
+				if err := ae.syncOnce(peer, k.partitions); err != nil && ae.ctx.Err() == nil {
+					ae.log.Debug("sync round failed", "peer", peer.Short(), "error", err)
 				}
-				s.covered.broadcast()
+				ae.covered.broadcast()
 			}
 		})
 	}
 }
 
-func (s *Store) syncOnce(peer p2p.NodeID, ps []store.Partition) error {
+func (ae *antiEntropy) syncOnce(peer p2p.NodeID, ps []store.Partition) error {
 	if len(ps) > 0 {
-		return s.reconcileAll(peer, ps)
+		return ae.reconcileAll(peer, ps)
 	}
-	s.metrics.rounds.Inc()
-	return s.round(peer)
+	ae.metrics.rounds.Inc()
+	return ae.round(peer)
 }
 
 // round fetches everything that a peer has seen and this node has not.
-func (s *Store) round(peer p2p.NodeID) error {
-	place := s.placement.Load()
+func (ae *antiEntropy) round(peer p2p.NodeID) error {
+	place := ae.placement.Load()
 	shared := place.shared(peer)
-	generations, digests := s.generationsOf(shared), s.vectorDigests(shared)
-	reply, err := s.sendDigest(peer, syncRequest{Ring: place.ring.Digest(), Digest: combine(digests)})
+	generations, digests := ae.generationsOf(shared), ae.vectorDigests(shared)
+	reply, err := ae.sendDigest(peer, syncRequest{Ring: place.ring.Digest(), Digest: combine(digests)})
 	if err != nil {
 		return err
 	}
 	if reply.Ring != place.ring.Digest() {
 		// With different views the shared partitions differ, so the views are merged
 		// first.
-		if err := s.membership.Exchange(s.ctx, peer); err != nil {
+		if err := ae.net.membership.Exchange(ae.ctx, peer); err != nil {
 			return err
 		}
-		s.kicks.peer(peer)
+		ae.kicks.peer(peer)
 		return nil
 	}
 	if reply.Same {
-		s.noteEqual(peer, shared, digests)
-		s.noteCovered(peer, shared, generations, reply.Incomplete)
-		return errors.Join(s.handOver(peer, place), s.seekCopies(peer, place))
+		ae.noteEqual(peer, shared, digests)
+		ae.noteCovered(peer, shared, generations, reply.Incomplete)
+		return errors.Join(ae.handOver(peer, place), ae.seekCopies(peer, place))
 	}
 	if len(reply.Digests) != len(shared) {
 		return fmt.Errorf("%d digests for %d partitions", len(reply.Digests), len(shared))
@@ -285,36 +303,36 @@ func (s *Store) round(peer p2p.NodeID) error {
 			differing = append(differing, p)
 			continue
 		}
-		s.noteEqual(peer, shared[i:i+1], digests[i:i+1])
-		s.noteCovered(peer, shared[i:i+1], generations[i:i+1], reply.Incomplete)
+		ae.noteEqual(peer, shared[i:i+1], digests[i:i+1])
+		ae.noteCovered(peer, shared[i:i+1], generations[i:i+1], reply.Incomplete)
 	}
-	if err = s.reconcileAll(peer, differing); err != nil && !errors.Is(err, store.ErrNoSpace) {
+	if err = ae.reconcileAll(peer, differing); err != nil && !errors.Is(err, store.ErrNoSpace) {
 		return err
 	}
-	return errors.Join(err, s.handOver(peer, place), s.seekCopies(peer, place))
+	return errors.Join(err, ae.handOver(peer, place), ae.seekCopies(peer, place))
 }
 
 // sendDigest sends the digest that opens a round and records whether the peer answers.
-func (s *Store) sendDigest(peer p2p.NodeID, request syncRequest) (reply syncReply, err error) {
-	ctx, cancel := context.WithTimeout(s.ctx, digestTimeout)
+func (ae *antiEntropy) sendDigest(peer p2p.NodeID, request syncRequest) (reply syncReply, err error) {
+	ctx, cancel := context.WithTimeout(ae.ctx, digestTimeout)
 	defer cancel()
-	err = s.call(ctx, peer, protoSync, request, &reply)
-	s.syncing.answers(peer, err == nil, time.Now())
+	err = ae.net.call(ctx, peer, protoSync, request, &reply)
+	ae.syncing.answers(peer, err == nil, time.Now())
 	return reply, err
 }
 
 // handOver sends a peer the vectors of the hints and moved copies that this node holds for the
 // peer's partitions. They may contain a write that was acknowledged while no other node was
 // reachable. The peer fetches the writes that it lacks.
-func (s *Store) handOver(peer p2p.NodeID, place *placement) error {
+func (ae *antiEntropy) handOver(peer p2p.NodeID, place *placement) error {
 	var owed []store.Partition
 	for i, set := range place.sets {
-		if !place.hold[i] && slices.Contains(set.peers, peer) && s.partitions[i].peerMayLack(peer) {
+		if !place.hold[i] && slices.Contains(set.peers, peer) && ae.partitions[i].peerMayLack(peer) {
 			owed = append(owed, store.Partition(i))
 		}
 	}
 	for ps := range slices.Chunk(owed, wire.MaxVectors) {
-		if _, err := s.exchangeVectors(s.ctx, peer, ps); err != nil {
+		if _, err := ae.exchangeVectors(ae.ctx, peer, ps); err != nil {
 			return err
 		}
 	}
@@ -322,9 +340,9 @@ func (s *Store) handOver(peer p2p.NodeID, place *placement) error {
 }
 
 // reconcileAll is reconcile for any number of partitions.
-func (s *Store) reconcileAll(peer p2p.NodeID, ps []store.Partition) error {
+func (ae *antiEntropy) reconcileAll(peer p2p.NodeID, ps []store.Partition) error {
 	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
-		if err := s.reconcile(peer, chunk); err != nil {
+		if err := ae.reconcile(peer, chunk); err != nil {
 			return err
 		}
 	}
@@ -332,33 +350,33 @@ func (s *Store) reconcileAll(peer p2p.NodeID, ps []store.Partition) error {
 }
 
 // reconcile exchanges the vectors of some partitions and fetches what is missing.
-func (s *Store) reconcile(peer p2p.NodeID, ps []store.Partition) error {
-	generations := s.generationsOf(ps)
-	answer, err := s.exchangeVectors(s.ctx, peer, ps)
+func (ae *antiEntropy) reconcile(peer p2p.NodeID, ps []store.Partition) error {
+	generations := ae.generationsOf(ps)
+	answer, err := ae.exchangeVectors(ae.ctx, peer, ps)
 	if err != nil {
 		return err
 	}
 	var missing uint64
 	for i, p := range ps {
-		missing += s.partitions[p].missing(answer.vectors[i]).Len()
+		missing += ae.partitions[p].missing(answer.vectors[i]).Len()
 	}
-	if 0 < missing && missing < fewMissing && s.allCaughtUp() && !sleep(s.ctx, inFlight) {
-		return s.ctx.Err()
+	if 0 < missing && missing < fewMissing && ae.copies.allCaughtUp() && !sleep(ae.ctx, inFlight) {
+		return ae.ctx.Err()
 	}
 	var failed error
 	for i, p := range ps {
-		if !s.stores(p) {
+		if !ae.stores(p) {
 			continue // the ring has changed: this node no longer stores it
 		}
-		switch err := s.fetch(s.ctx, peer, p, answer.vectors[i]); {
+		switch err := ae.fetch(ae.ctx, peer, p, answer.vectors[i]); {
 		case errors.Is(err, errBusy):
-		case errors.Is(err, p2p.ErrUnreachable), s.ctx.Err() != nil:
+		case errors.Is(err, p2p.ErrUnreachable), ae.ctx.Err() != nil:
 			return err
 		case err != nil: // this partition alone failed
 			failed = err
 		default:
-			s.noteCovered(peer, ps[i:i+1], generations[i:i+1], answer.incomplete())
-			s.covered.broadcast()
+			ae.noteCovered(peer, ps[i:i+1], generations[i:i+1], answer.incomplete())
+			ae.covered.broadcast()
 		}
 	}
 	return failed

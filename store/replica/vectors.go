@@ -62,20 +62,20 @@ func (a *answer) keeps(p store.Partition) bool { return a.ready(p) || slices.Con
 func (a *answer) incomplete() []store.Partition { return a.reply.Incomplete }
 
 // exchangeVectors sends this node's vectors to a peer and returns the peer's.
-func (s *Store) exchangeVectors(ctx context.Context, peer p2p.NodeID, ps []store.Partition) (*answer, error) {
-	return s.askVectors(ctx, peer, vecsRequest{Partitions: ps})
+func (ae *antiEntropy) exchangeVectors(ctx context.Context, peer p2p.NodeID, ps []store.Partition) (*answer, error) {
+	return ae.askVectors(ctx, peer, vecsRequest{Partitions: ps})
 }
 
 // askVectors is exchangeVectors for a request that lacks only the vectors.
-func (s *Store) askVectors(ctx context.Context, peer p2p.NodeID, request vecsRequest) (*answer, error) {
+func (ae *antiEntropy) askVectors(ctx context.Context, peer p2p.NodeID, request vecsRequest) (*answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	ps := request.Partitions
 	for _, p := range ps {
-		request.Vectors = append(request.Vectors, s.partitions[p].snapshot().Append(nil))
+		request.Vectors = append(request.Vectors, ae.partitions[p].snapshot().Append(nil))
 	}
 	var reply vecsReply
-	if err := s.call(ctx, peer, protoVecs, request, &reply); err != nil {
+	if err := ae.net.call(ctx, peer, protoVecs, request, &reply); err != nil {
 		return nil, err
 	}
 	if len(reply.Vectors) != len(ps) {
@@ -88,34 +88,34 @@ func (s *Store) askVectors(ctx context.Context, peer p2p.NodeID, request vecsReq
 			return nil, err
 		}
 		out.vectors[i] = v
-		s.learn(peer, ps[i], v)
-		s.checkUsed(peer, ps[i], v)
+		ae.learn(peer, ps[i], v)
+		ae.applier.checkUsed(peer, ps[i], v)
 	}
 	return out, nil
 }
 
 // learn records the vector of a current or future owner.
-func (s *Store) learn(peer p2p.NodeID, id store.Partition, theirs *causal.Vector) {
-	if slices.Contains(s.placement.Load().sets[id].peers, peer) {
-		s.partitions[id].hasSeen(peer, theirs)
+func (ae *antiEntropy) learn(peer p2p.NodeID, id store.Partition, theirs *causal.Vector) {
+	if slices.Contains(ae.placement.Load().sets[id].peers, peer) {
+		ae.partitions[id].hasSeen(peer, theirs)
 	}
 }
 
-func (s *Store) handleSync(_ context.Context, peer p2p.NodeID, request syncRequest) (syncReply, error) {
-	place := s.placement.Load()
+func (ae *antiEntropy) handleSync(_ context.Context, peer p2p.NodeID, request syncRequest) (syncReply, error) {
+	place := ae.placement.Load()
 	reply := syncReply{Ring: place.ring.Digest()}
 	if request.Ring != reply.Ring {
 		return reply, nil
 	}
 	shared := place.shared(peer)
 	for _, p := range shared { // before the digests, which must not be older than a copy's completion
-		if !s.partitions[p].record().complete {
+		if !ae.partitions[p].record().complete {
 			reply.Incomplete = append(reply.Incomplete, p)
 		}
 	}
-	digests := s.vectorDigests(shared)
+	digests := ae.vectorDigests(shared)
 	if reply.Same = combine(digests) == request.Digest; reply.Same {
-		s.noteEqual(peer, shared, digests)
+		ae.noteEqual(peer, shared, digests)
 	} else {
 		reply.Digests = digests
 	}
@@ -124,32 +124,32 @@ func (s *Store) handleSync(_ context.Context, peer p2p.NodeID, request syncReque
 
 // handleVecs returns this node's vectors, and starts to fetch the writes that the caller has and
 // this node lacks.
-func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsRequest) (vecsReply, error) {
-	if len(request.Partitions) != len(request.Vectors) || len(request.Partitions) > len(s.partitions) {
+func (ae *antiEntropy) handleVecs(_ context.Context, peer p2p.NodeID, request vecsRequest) (vecsReply, error) {
+	if len(request.Partitions) != len(request.Vectors) || len(request.Partitions) > len(ae.partitions) {
 		return vecsReply{}, wire.ErrMalformed
 	}
 	var reply vecsReply
 	behind := kick{peer: peer}
-	isFull := sync.OnceValue(func() bool { return s.engine.Stats().ReadOnly })
+	isFull := sync.OnceValue(func() bool { return ae.engine.Stats().ReadOnly })
 	for i, id := range request.Partitions {
-		if int(id) >= len(s.partitions) {
+		if int(id) >= len(ae.partitions) {
 			return vecsReply{}, wire.ErrMalformed
 		}
 		theirs, _, err := causal.ConsumeVector(request.Vectors[i])
 		if err != nil {
 			return vecsReply{}, err
 		}
-		p := s.partitions[id]
+		p := ae.partitions[id]
 		wasComplete, mine := p.record().complete, p.snapshot()
-		if s.stores(id) && !mine.Covers(theirs) {
+		if ae.stores(id) && !mine.Covers(theirs) {
 			behind.partitions = append(behind.partitions, id)
 		}
-		s.learn(peer, id, theirs)
-		s.checkUsed(peer, id, theirs)
+		ae.learn(peer, id, theirs)
+		ae.applier.checkUsed(peer, id, theirs)
 		reply.Vectors = append(reply.Vectors, mine.Append(nil))
-		if s.stores(id) && p.ready() {
+		if ae.stores(id) && p.ready() {
 			reply.Ready = append(reply.Ready, id)
-		} else if s.stores(id) && p.record().complete && isFull() {
+		} else if ae.stores(id) && p.record().complete && isFull() {
 			reply.Full = append(reply.Full, id)
 		}
 		if !wasComplete || !p.record().complete { // it may have changed while the vector was read
@@ -157,26 +157,26 @@ func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsReque
 		}
 	}
 	if len(behind.partitions) > 0 {
-		s.kicks.add(behind)
+		ae.kicks.add(behind)
 	}
-	if request.Prepared && slices.ContainsFunc(request.Partitions, s.placement.Load().willOwn) {
-		reply.Unprepared = !s.membership.IsPrepared()
+	if request.Prepared && slices.ContainsFunc(request.Partitions, ae.placement.Load().willOwn) {
+		reply.Unprepared = !ae.net.membership.IsPrepared()
 	}
 	return reply, nil
 }
 
 // noteEqual records that a peer's vectors are equal to those that had the given digests
 // here.
-func (s *Store) noteEqual(peer p2p.NodeID, ps []store.Partition, digests []uint64) {
+func (ae *antiEntropy) noteEqual(peer p2p.NodeID, ps []store.Partition, digests []uint64) {
 	for i, p := range ps {
-		s.partitions[p].equals(peer, digests[i])
+		ae.partitions[p].equals(peer, digests[i])
 	}
 }
 
-func (s *Store) vectorDigests(ps []store.Partition) []uint64 {
+func (ae *antiEntropy) vectorDigests(ps []store.Partition) []uint64 {
 	digests := make([]uint64, len(ps))
 	for i, p := range ps {
-		digests[i] = s.partitions[p].vectorDigest()
+		digests[i] = ae.partitions[p].vectorDigest()
 	}
 	return digests
 }
