@@ -16,11 +16,11 @@ import (
 )
 
 // GetMany implements store.Rows.
-func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
+func (rp *readPath) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
 	if !slices.ContainsFunc(ks, tooLong) {
-		return s.gets().run(ctx, ks)
+		return rp.gets().run(ctx, ks)
 	}
-	rows, err := s.gets().run(ctx, slices.DeleteFunc(slices.Clone(ks), tooLong))
+	rows, err := rp.gets().run(ctx, slices.DeleteFunc(slices.Clone(ks), tooLong))
 	for i, k := range ks {
 		if tooLong(k) && err == nil {
 			rows = slices.Insert(rows, i, crdt.Row{})
@@ -30,19 +30,19 @@ func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error)
 }
 
 // ScanMany implements store.Rows.
-func (s *Store) ScanMany(ctx context.Context, rs ...store.Range) ([][]store.Entry, error) {
-	return s.scans().run(ctx, rs)
+func (rp *readPath) ScanMany(ctx context.Context, rs ...store.Range) ([][]store.Entry, error) {
+	return rp.scans().run(ctx, rs)
 }
 
 // CountMany implements store.Rows.
-func (s *Store) CountMany(ctx context.Context, rs []store.Range) ([]int, error) {
-	return s.counts().run(ctx, rs)
+func (rp *readPath) CountMany(ctx context.Context, rs []store.Range) ([]int, error) {
+	return rp.counts().run(ctx, rs)
 }
 
 // batchRead is a batch of reads from any partitions. Q is the type of a query, A that of its
 // answer.
 type batchRead[Q, A any] struct {
-	s      *Store
+	rp     *readPath
 	op     Op
 	asRead func(Q) store.Read
 	answer func(rowcache.Answer) A
@@ -50,29 +50,30 @@ type batchRead[Q, A any] struct {
 	// local reads this node's rows.
 	local func(*localCopies, []Q) ([]A, error)
 	// at reads one partition, trying each owner in turn.
-	at func(*Store, context.Context, store.Partition, wire.Demand, []Q) ([]A, error)
+	at func(*readPath, context.Context, store.Partition, wire.Demand, []Q) ([]A, error)
 	// lookup reads any number of partitions from a peer that serves them all. It may be nil.
-	lookup func(*Store, context.Context, p2p.NodeID, lookup, []Q) ([]A, error)
+	lookup func(*readPath, context.Context, p2p.NodeID, lookup, []Q) ([]A, error)
 }
 
-func (s *Store) gets() batchRead[store.Key, crdt.Row] {
+func (rp *readPath) gets() batchRead[store.Key, crdt.Row] {
 	return batchRead[store.Key, crdt.Row]{
-		s: s, op: OpRead, asRead: store.RowRead, answer: func(a rowcache.Answer) crdt.Row { return a.Row },
-		check: transact.RowCheck, local: (*localCopies).getLocal, at: (*Store).getAt, lookup: (*Store).lookupRows,
+		rp: rp, op: OpRead, asRead: store.RowRead, answer: func(a rowcache.Answer) crdt.Row { return a.Row },
+		check: transact.RowCheck, local: (*localCopies).getLocal, at: (*readPath).getAt, lookup: (*readPath).lookupRows,
 	}
 }
 
-func (s *Store) counts() batchRead[store.Range, int] {
+func (rp *readPath) counts() batchRead[store.Range, int] {
 	return batchRead[store.Range, int]{
-		s: s, op: OpScan, asRead: store.CountRead, answer: func(a rowcache.Answer) int { return a.Count },
-		check: transact.CountCheck, local: (*localCopies).countLocal, at: (*Store).countAt, lookup: (*Store).lookupCounts,
+		rp: rp, op: OpScan, asRead: store.CountRead, answer: func(a rowcache.Answer) int { return a.Count },
+		check: transact.CountCheck, local: (*localCopies).countLocal,
+		at: (*readPath).countAt, lookup: (*readPath).lookupCounts,
 	}
 }
 
-func (s *Store) scans() batchRead[store.Range, []store.Entry] {
+func (rp *readPath) scans() batchRead[store.Range, []store.Entry] {
 	return batchRead[store.Range, []store.Entry]{
-		s: s, op: OpScan, asRead: store.RangeRead, answer: func(a rowcache.Answer) []store.Entry { return a.Entries },
-		check: transact.RangeCheck, local: (*localCopies).scanManyLocal, at: (*Store).scanManyAt,
+		rp: rp, op: OpScan, asRead: store.RangeRead, answer: func(a rowcache.Answer) []store.Entry { return a.Entries },
+		check: transact.RangeCheck, local: (*localCopies).scanManyLocal, at: (*readPath).scanManyAt,
 	}
 }
 
@@ -85,16 +86,18 @@ func (lc *localCopies) scanManyLocal(rs []store.Range) (found [][]store.Entry, e
 }
 
 // scanManyAt scans ranges of one partition concurrently, since each may take several round trips.
-func (s *Store) scanManyAt(ctx context.Context, p store.Partition, d wire.Demand, rs []store.Range) (found [][]store.Entry, err error) {
+func (rp *readPath) scanManyAt(
+	ctx context.Context, p store.Partition, d wire.Demand, rs []store.Range,
+) (found [][]store.Entry, err error) {
 	found = make([][]store.Entry, len(rs))
 	if len(rs) == 1 {
-		found[0], err = s.scanAt(ctx, p, d, rs[0])
+		found[0], err = rp.scanAt(ctx, p, d, rs[0])
 		return found, err
 	}
 	group, ctx := groupWithLimit(ctx, maxConcurrentReads)
 	for i, r := range rs {
 		group.Go(func() (err error) {
-			found[i], err = s.scanAt(ctx, p, d, r)
+			found[i], err = rp.scanAt(ctx, p, d, r)
 			return err
 		})
 	}
@@ -119,8 +122,8 @@ const maxConcurrentReads = 16
 func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 	if qs := []Q{q}; !m.caches(ctx, qs) && !transact.Of(ctx).Covers(m.slot(q)) && !m.prefersMajority(ctx, qs) && !m.computes(qs) {
 		memo.Observe(ctx, qs, m.asRead)
-		p := m.s.partitionOf(m.slot(q))
-		as, err := m.at(m.s, ctx, p, wire.DemandOf(ctx, p), qs)
+		p := m.rp.partitionOf(m.slot(q))
+		as, err := m.at(m.rp, ctx, p, wire.DemandOf(ctx, p), qs)
 		return as, noteGap(ctx, err)
 	}
 	return m.run(ctx, []Q{q})
@@ -129,7 +132,8 @@ func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 // caches reports whether any of the queries uses the row cache, at least for this node's own rows.
 func (m batchRead[Q, A]) caches(ctx context.Context, qs []Q) bool {
 	r := store.RequestOf(ctx)
-	return r != nil && r.Consistency == store.One && slices.ContainsFunc(qs, func(q Q) bool { return m.s.cfg.Cached(m.asRead(q).Family) })
+	isCached := func(q Q) bool { return m.rp.cfg.Cached(m.asRead(q).Family) }
+	return r != nil && r.Consistency == store.One && slices.ContainsFunc(qs, isCached)
 }
 
 // run answers a batch.
@@ -178,7 +182,7 @@ func (m batchRead[Q, A]) anywhere(ctx context.Context, qs []Q) ([]A, error) {
 		return m.uncached(ctx, qs)
 	}
 	out := make([]A, len(qs))
-	places := m.s.fromCache(ctx, len(qs),
+	places := m.rp.fromCache(ctx, len(qs),
 		func(i int) store.Read { return m.asRead(qs[i]) },
 		func(i int, a rowcache.Answer) { out[i] = m.answer(a) })
 	if len(places) == 0 {
@@ -215,16 +219,16 @@ func noteGap(ctx context.Context, err error) error {
 // here reads this node's rows, and reports whether they were current both before and after the
 // read.
 func (m batchRead[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err error) {
-	stale := func(q Q) bool { return !m.s.Current(ctx, m.slot(q)) }
+	stale := func(q Q) bool { return !m.rp.Current(ctx, m.slot(q)) }
 	if slices.ContainsFunc(qs, stale) {
 		return nil, false, nil
 	}
 	if m.caches(ctx, qs) {
 		as, err = m.fill(qs, func(reads []store.Read) ([]rowcache.Result, error) {
-			return m.s.subscriber.FillLocal(streamHost{m.s.changeStream}, reads)
+			return m.rp.stream.subscriber.FillLocal(streamHost{m.rp.stream}, reads)
 		})
 	} else {
-		as, err = m.local(m.s.localCopies, qs)
+		as, err = m.local(m.rp.copies, qs)
 	}
 	return as, err != nil || !slices.ContainsFunc(qs, stale), err
 }
@@ -268,14 +272,14 @@ func (m batchRead[Q, A]) gather(ctx context.Context, qs []Q, failed []p2p.NodeID
 
 // groups splits a batch into readGroups.
 func (m batchRead[Q, A]) groups(ctx context.Context, qs []Q, failed []p2p.NodeID) (all []*readGroup[Q]) {
-	reader := m.s.readers(ctx, m.op, failed)
+	reader := m.rp.readers(ctx, m.op, failed)
 	byPartition := map[store.Partition]*readGroup[Q]{}
 	for i, q := range qs {
-		p := m.s.partitionOf(m.slot(q))
+		p := m.rp.partitionOf(m.slot(q))
 		b := byPartition[p]
 		if b == nil {
 			node := reader(m.slot(q))
-			if m.lookup == nil && node != m.s.cfg.Self && node != m.s.subscriber.SourceFor(ctx, p) {
+			if m.lookup == nil && node != m.rp.cfg.Self && node != m.rp.stream.subscriber.SourceFor(ctx, p) {
 				node = ""
 			}
 			at := slices.IndexFunc(all, func(b *readGroup[Q]) bool { return node != "" && b.node == node })
@@ -292,26 +296,27 @@ func (m batchRead[Q, A]) groups(ctx context.Context, qs []Q, failed []p2p.NodeID
 
 // readers returns a function that chooses the node for a batched read of a slot. The function
 // returns "" if the read has to wait for something, or if no owner is likely to answer.
-func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(store.Slot) p2p.NodeID {
-	place, r := s.placement.Load(), store.RequestOf(ctx)
+func (rp *readPath) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(store.Slot) p2p.NodeID {
+	place, r := rp.placement.Load(), store.RequestOf(ctx)
 	if place == nil || r != nil && r.Consistency != store.One {
 		return func(store.Slot) p2p.NodeID { return "" }
 	}
-	order := slices.DeleteFunc(s.ordered(op, place.owners), func(node p2p.NodeID) bool {
-		return !s.linked(node) || slices.Contains(failed, node)
+	order := slices.DeleteFunc(rp.net.ordered(op, place.owners), func(node p2p.NodeID) bool {
+		return !rp.net.linked(node) || slices.Contains(failed, node)
 	})
 	now := time.Now()
 	return func(slot store.Slot) p2p.NodeID {
 		p := place.ring.PartitionOf(slot)
 		switch {
-		case !s.serves(p):
-			fit := func(node p2p.NodeID) bool { return !s.refusals.recent(node, p, now) }
-			if source := s.subscriber.SourceFor(ctx, p); slices.Contains(order, source) && fit(source) && !s.cfg.Router.Stalled(source) {
+		case !rp.copies.serves(p):
+			fit := func(node p2p.NodeID) bool { return !rp.net.refusals.recent(node, p, now) }
+			source := rp.stream.subscriber.SourceFor(ctx, p)
+			if slices.Contains(order, source) && fit(source) && !rp.cfg.Router.Stalled(source) {
 				return source
 			}
 			return place.firstOwner(p, order, fit)
-		case s.Current(ctx, slot) && !slices.Contains(failed, s.cfg.Self):
-			return s.cfg.Self
+		case rp.Current(ctx, slot) && !slices.Contains(failed, rp.cfg.Self):
+			return rp.cfg.Self
 		default:
 			return ""
 		}
@@ -326,12 +331,12 @@ func (m batchRead[Q, A]) read(ctx context.Context, b *readGroup[Q], failed []p2p
 	var done bool
 	switch b.node {
 	case "":
-		return m.at(m.s, ctx, b.partitions[0], wire.DemandOf(ctx, b.partitions[0]), b.queries)
-	case m.s.cfg.Self:
+		return m.at(m.rp, ctx, b.partitions[0], wire.DemandOf(ctx, b.partitions[0]), b.queries)
+	case m.rp.cfg.Self:
 		as, done, err = m.here(ctx, b.queries)
 	default:
 		ask := func(ctx context.Context) ([]A, error) { return m.ask(ctx, b) }
-		as, done, err = hedge(ctx, m.s.network, m.op, ask, fallback)
+		as, done, err = hedge(ctx, m.rp.net, m.op, ask, fallback)
 		done = done || !retryable(err)
 	}
 	if done {
@@ -340,9 +345,15 @@ func (m batchRead[Q, A]) read(ctx context.Context, b *readGroup[Q], failed []p2p
 	return fallback(ctx)
 }
 
+// fillsCache reports whether the peer's answers to a group can be cached, because its stream keeps them current.
+func (m batchRead[Q, A]) fillsCache(ctx context.Context, b *readGroup[Q]) bool {
+	isSource := m.rp.stream.subscriber.Follows(b.node)
+	return isSource && store.RequestOf(ctx).AllowsSubscriptions() && m.caches(ctx, b.queries)
+}
+
 // ask sends a group to its peer.
 func (m batchRead[Q, A]) ask(ctx context.Context, b *readGroup[Q]) (as []A, err error) {
-	done := m.s.cfg.Router.Begin(m.op, b.node)
+	done := m.rp.cfg.Router.Begin(m.op, b.node)
 	defer func() { done(outcomeOf(err)) }()
 	request := lookup{ID: store.RequestOf(ctx).Name()}
 	for _, p := range b.partitions {
@@ -350,16 +361,16 @@ func (m batchRead[Q, A]) ask(ctx context.Context, b *readGroup[Q]) (as []A, err 
 			request.Needs = append(request.Needs, wire.PartitionDemand{Partition: p, Demand: d})
 		}
 	}
-	if m.lookup == nil || m.s.subscriber.Follows(b.node) && store.RequestOf(ctx).AllowsSubscriptions() && m.caches(ctx, b.queries) {
+	if m.lookup == nil || m.fillsCache(ctx, b) {
 		as, err = m.fill(b.queries, func(reads []store.Read) ([]rowcache.Result, error) {
-			return m.s.subscriber.FillFrom(ctx, b.node, request.Needs, reads)
+			return m.rp.stream.subscriber.FillFrom(ctx, b.node, request.Needs, reads)
 		})
-	} else if as, err = m.lookup(m.s, ctx, b.node, request, b.queries); err == nil {
+	} else if as, err = m.lookup(m.rp, ctx, b.node, request, b.queries); err == nil {
 		memo.Untracked(ctx)
 	}
 	if errors.Is(err, wire.ErrNotServing) {
 		for _, p := range b.partitions {
-			m.s.refusals.note(b.node, p, time.Now())
+			m.rp.net.refusals.note(b.node, p, time.Now())
 		}
 	}
 	return as, err

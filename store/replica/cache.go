@@ -20,12 +20,14 @@ func (cs *changeStream) CacheFull() bool { return cs.cache.Full() }
 // eachUsable calls fn for each of n slots, in any order, with the reason why the request may use cached
 // rows of it, if there is one. slot returns false for rows that are never cached. It waits for all
 // expired leases at once.
-func (s *Store) eachUsable(ctx context.Context, n int, slot func(int) (store.Slot, bool), fn func(i int, local, subscribed bool)) {
+func (rp *readPath) eachUsable(
+	ctx context.Context, n int, slot func(int) (store.Slot, bool), fn func(i int, local, subscribed bool),
+) {
 	var waiting []int
 	for i := range n {
-		if at, cached := slot(i); !cached || s.Current(ctx, at) {
+		if at, cached := slot(i); !cached || rp.Current(ctx, at) {
 			fn(i, cached, false)
-		} else if ok, pending := s.subscriber.Poll(ctx, at); !pending {
+		} else if ok, pending := rp.stream.subscriber.Poll(ctx, at); !pending {
 			fn(i, false, ok)
 		} else {
 			waiting = append(waiting, i)
@@ -33,19 +35,21 @@ func (s *Store) eachUsable(ctx context.Context, n int, slot func(int) (store.Slo
 	}
 	for _, i := range waiting {
 		at, _ := slot(i)
-		fn(i, false, s.subscriber.Subscribed(ctx, at))
+		fn(i, false, rp.stream.subscriber.Subscribed(ctx, at))
 	}
 }
 
 // fromCache calls hit for each of n reads that the cache answers, and returns the indexes of the others.
-func (s *Store) fromCache(ctx context.Context, n int, read func(int) store.Read, hit func(int, rowcache.Answer)) (missed []int) {
+func (rp *readPath) fromCache(
+	ctx context.Context, n int, read func(int) store.Read, hit func(int, rowcache.Answer),
+) (missed []int) {
 	slot := func(i int) (store.Slot, bool) {
 		r := read(i)
-		return r.Slot, s.cfg.Cached(r.Family)
+		return r.Slot, rp.cfg.Cached(r.Family)
 	}
-	s.eachUsable(ctx, n, slot, func(i int, local, subscribed bool) {
+	rp.eachUsable(ctx, n, slot, func(i int, local, subscribed bool) {
 		if local || subscribed {
-			if a, ok := s.subscriber.Answer(read(i)); ok {
+			if a, ok := rp.stream.subscriber.Answer(read(i)); ok {
 				hit(i, a)
 				return
 			}
@@ -56,33 +60,34 @@ func (s *Store) fromCache(ctx context.Context, n int, read func(int) store.Read,
 }
 
 // Versions implements memo.Versions.
-func (s *Store) Versions(ctx context.Context, slots []store.Slot) []uint64 {
+func (rp *readPath) Versions(ctx context.Context, slots []store.Slot) []uint64 {
 	versions := make([]uint64, len(slots))
-	s.eachUsable(ctx, len(slots), func(i int) (store.Slot, bool) { return slots[i], true }, func(i int, local, subscribed bool) {
+	slot := func(i int) (store.Slot, bool) { return slots[i], true }
+	rp.eachUsable(ctx, len(slots), slot, func(i int, local, subscribed bool) {
 		if local {
-			versions[i] = s.localTerm(s.partitionOf(slots[i]))
+			versions[i] = rp.stream.localTerm(rp.partitionOf(slots[i]))
 		} else if subscribed {
-			versions[i] = s.subscriber.SlotVersion(slots[i])
+			versions[i] = rp.stream.subscriber.SlotVersion(slots[i])
 		}
 	})
 	return versions
 }
 
 // Prefetch implements store.Prefetcher.
-func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
-	if !store.RequestOf(ctx).AllowsSubscriptions() || s.placement.Load() == nil {
+func (rp *readPath) Prefetch(ctx context.Context, lists ...[]store.Read) {
+	if !store.RequestOf(ctx).AllowsSubscriptions() || rp.placement.Load() == nil {
 		return
 	}
 	var remote [][]store.Read
 	for _, list := range lists {
-		if !s.stores(s.partitionOf(list[0].Slot)) {
+		if !rp.stores(rp.partitionOf(list[0].Slot)) {
 			remote = append(remote, list)
 		}
 	}
 	var reads, missed []store.Read
 	ignore := func(int, rowcache.Answer) {}
-	for _, i := range s.fromCache(ctx, len(remote), func(i int) store.Read { return probe(remote[i][0]) }, ignore) {
-		if s.subscriber.SourceFor(ctx, s.partitionOf(remote[i][0].Slot)) != "" {
+	for _, i := range rp.fromCache(ctx, len(remote), func(i int) store.Read { return probe(remote[i][0]) }, ignore) {
+		if rp.stream.subscriber.SourceFor(ctx, rp.partitionOf(remote[i][0].Slot)) != "" {
 			list := remote[i]
 			if len(list) > 1 && includes(list[1], list[0]) {
 				list = list[1:]
@@ -90,8 +95,8 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 			reads = append(reads, list...)
 		}
 	}
-	for _, i := range s.fromCache(ctx, len(reads), func(i int) store.Read { return probe(reads[i]) }, ignore) {
-		if !reads[i].Family.IsIndex() || s.UsesIndexes() {
+	for _, i := range rp.fromCache(ctx, len(reads), func(i int) store.Read { return probe(reads[i]) }, ignore) {
+		if !reads[i].Family.IsIndex() || rp.copies.UsesIndexes() {
 			missed = append(missed, reads[i])
 		}
 	}
@@ -100,9 +105,10 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 	}
 	// Reads that the source does not answer are not prefetched; the later read fetches them.
 	_, _ = batchRead[store.Read, struct{}]{
-		s: s, op: OpScan, asRead: func(r store.Read) store.Read { return r }, answer: func(rowcache.Answer) (none struct{}) { return },
-		local: func(*localCopies, []store.Read) ([]struct{}, error) { return nil, nil },
-		at: func(*Store, context.Context, store.Partition, wire.Demand, []store.Read) ([]struct{}, error) {
+		rp: rp, op: OpScan, asRead: func(r store.Read) store.Read { return r },
+		answer: func(rowcache.Answer) (none struct{}) { return },
+		local:  func(*localCopies, []store.Read) ([]struct{}, error) { return nil, nil },
+		at: func(*readPath, context.Context, store.Partition, wire.Demand, []store.Read) ([]struct{}, error) {
 			return nil, nil
 		},
 	}.gather(ctx, missed, nil)

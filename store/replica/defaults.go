@@ -43,17 +43,17 @@ func (m batchRead[Q, A]) prefersMajority(ctx context.Context, qs []Q) bool {
 	r := store.RequestOf(ctx)
 	return r.AllowsStale() && slices.ContainsFunc(qs, func(q Q) bool {
 		read := m.asRead(q)
-		return m.s.cfg.Defaults(read.Family).Reads == store.PreferMajority || r.Lags(read.Slot)
+		return m.rp.cfg.Defaults(read.Family).Reads == store.PreferMajority || r.Lags(read.Slot)
 	})
 }
 
 // confirmMiss returns the result of a Get that has not found its row.
-func (s *Store) confirmMiss(ctx context.Context, k store.Key) (crdt.Row, error) {
+func (rp *readPath) confirmMiss(ctx context.Context, k store.Key) (crdt.Row, error) {
 	r := store.RequestOf(ctx)
-	if s.cfg.Defaults(k.Family).Reads != store.ConfirmMiss || !r.AllowsStale() {
+	if rp.cfg.Defaults(k.Family).Reads != store.ConfirmMiss || !r.AllowsStale() {
 		return crdt.Row{}, store.ErrNotFound
 	}
-	row, err := s.Get(withQuorum(ctx), k)
+	row, err := rp.Get(withQuorum(ctx), k)
 	switch {
 	case err == nil:
 		r.NoteLag(k.Slot) // the rows that belong to this one are likely to be missing too

@@ -22,15 +22,15 @@ func (lc *localCopies) lacks(f store.Family) bool { return f.IsIndex() && !lc.Ha
 
 // computes reports whether any of the queries must be answered from the sources of its index.
 func (m batchRead[Q, A]) computes(qs []Q) bool {
-	return slices.ContainsFunc(qs, func(q Q) bool { return m.asRead(q).Family.IsIndex() }) && !m.s.UsesIndexes()
+	return slices.ContainsFunc(qs, func(q Q) bool { return m.asRead(q).Family.IsIndex() }) && !m.rp.copies.UsesIndexes()
 }
 
 // compute answers queries of indexes from their sources.
 func (m batchRead[Q, A]) compute(ctx context.Context, qs []Q) ([]A, error) {
 	return m.fill(qs, func(reads []store.Read) (results []rowcache.Result, _ error) {
-		found, err := m.s.cfg.Indexes.Compute(reads,
-			func(rs []store.Range) ([][]store.Entry, error) { return m.s.ScanMany(ctx, rs...) },
-			func(r store.Range) (int, error) { return m.s.Count(ctx, r) })
+		found, err := m.rp.cfg.Indexes.Compute(reads,
+			func(rs []store.Range) ([][]store.Entry, error) { return m.rp.ScanMany(ctx, rs...) },
+			func(r store.Range) (int, error) { return m.rp.Count(ctx, r) })
 		for _, entries := range found {
 			results = append(results, rowcache.Result{Entries: entries, Count: len(entries)})
 		}

@@ -26,13 +26,15 @@ type lookupReply struct {
 	Counts []int  `cbor:"2,keyasint,omitempty"`
 }
 
-func (s *Store) lookupRows(ctx context.Context, node p2p.NodeID, request lookup, ks []store.Key) ([]crdt.Row, error) {
+func (rp *readPath) lookupRows(
+	ctx context.Context, node p2p.NodeID, request lookup, ks []store.Key,
+) ([]crdt.Row, error) {
 	if len(ks) > wire.MaxRead {
 		return nil, wire.ErrTooMuch
 	}
 	request.Keys = wire.Packed().AppendAll(make([]byte, 0, 32*len(ks)), ks)
 	var reply lookupReply
-	err := s.attempt(ctx, node, protoLookup, request, &reply)
+	err := rp.net.attempt(ctx, node, protoLookup, request, &reply)
 	rows := make([]crdt.Row, len(ks))
 	for i := 0; i < len(rows) && err == nil; i++ {
 		rows[i], reply.Rows, err = crdt.ConsumeRow(reply.Rows)
@@ -40,7 +42,9 @@ func (s *Store) lookupRows(ctx context.Context, node p2p.NodeID, request lookup,
 	return rows, err
 }
 
-func (s *Store) lookupCounts(ctx context.Context, node p2p.NodeID, request lookup, rs []store.Range) ([]int, error) {
+func (rp *readPath) lookupCounts(
+	ctx context.Context, node p2p.NodeID, request lookup, rs []store.Range,
+) ([]int, error) {
 	if len(rs) > wire.MaxRead {
 		return nil, wire.ErrTooMuch
 	}
@@ -49,33 +53,34 @@ func (s *Store) lookupCounts(ctx context.Context, node p2p.NodeID, request looku
 		request.Counted[i] = wire.SpanOf(r)
 	}
 	var reply lookupReply
-	err := s.attempt(ctx, node, protoLookup, request, &reply)
+	err := rp.net.attempt(ctx, node, protoLookup, request, &reply)
 	if err == nil && len(reply.Counts) != len(rs) {
 		return nil, wire.ErrMalformed
 	}
 	return reply.Counts, err
 }
 
-func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request lookup) (reply lookupReply, err error) {
+func (rp *readPath) handleLookup(ctx context.Context, from p2p.NodeID, request lookup) (reply lookupReply, err error) {
 	ks, rs, err := request.queries()
 	if err != nil {
 		return lookupReply{}, err
 	}
-	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
-	served := func() bool {
-		return !slices.ContainsFunc(ks, func(k store.Key) bool { return !s.serves(s.partitionOf(k.Slot)) || s.lacks(k.Family) }) &&
-			!slices.ContainsFunc(rs, func(r store.Range) bool { return !s.serves(s.partitionOf(r.Slot)) })
+	defer func(began time.Time) { rp.net.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
+	refusesKey := func(k store.Key) bool {
+		return !rp.copies.serves(rp.partitionOf(k.Slot)) || rp.copies.lacks(k.Family)
 	}
+	refusesRange := func(r store.Range) bool { return !rp.copies.serves(rp.partitionOf(r.Slot)) }
+	served := func() bool { return !slices.ContainsFunc(ks, refusesKey) && !slices.ContainsFunc(rs, refusesRange) }
 	if !served() {
 		return lookupReply{}, wire.ErrNotServing
 	}
-	if err := s.awaitDemands(ctx, request.Needs); err != nil {
+	if err := rp.awaitDemands(ctx, request.Needs); err != nil {
 		return lookupReply{}, err
 	}
 	if len(rs) > 0 {
-		reply.Counts, err = s.countLocal(rs)
+		reply.Counts, err = rp.copies.countLocal(rs)
 	} else {
-		reply.Rows, err = s.encodedRows(ks)
+		reply.Rows, err = rp.copies.encodedRows(ks)
 	}
 	if err == nil && !served() { // as in readHere
 		err = wire.ErrNotServing

@@ -18,32 +18,32 @@ import (
 // fetchQuorum fetches everything that a majority of the owners, including this node, has seen. A
 // quorum read then reads locally, with the missing writes repaired. If everyone is set, it fetches
 // from all reachable owners, however few, and records in the request whether any were unreachable.
-func (s *Store) fetchQuorum(ctx context.Context, p store.Partition, everyone bool) error {
-	owners := s.placement.Load().sets[p].owners
+func (rp *readPath) fetchQuorum(ctx context.Context, p store.Partition, everyone bool) error {
+	owners := rp.placement.Load().sets[p].owners
 	ctx, cancel := context.WithTimeout(ctx, readAttempt)
 	var fetching sync.WaitGroup
 	defer fetching.Wait()
 	defer cancel()
 	results := make(chan vectorResult, len(owners)) // at most one pending result per owner
 	for _, peer := range owners {                   // all at once, so that one that hangs delays no other
-		if s.isLost(peer) {
+		if rp.net.isLost(peer) {
 			results <- vectorResult{err: p2p.ErrUnreachable}
 		} else {
-			s.queryVector(peer, vectorQuery{p, results})
+			rp.queryVector(peer, vectorQuery{p, results})
 		}
 	}
 	needed, heard := (len(owners)+1)/2, 0
 	for open := len(owners); everyone && open > 0 || !everyone && needed > 0 && needed <= open; {
 		select {
 		case r := <-results:
-			if r.has != nil && !s.partitions[p].missing(r.has).Empty() {
-				fetching.Go(func() { results <- vectorResult{err: s.catchUpWith(ctx, r.peer, p, r.has)} })
+			if r.has != nil && !rp.partitions[p].missing(r.has).Empty() {
+				fetching.Go(func() { results <- vectorResult{err: rp.antiEntropy.catchUpWith(ctx, r.peer, p, r.has)} })
 			} else if open--; r.err == nil {
 				needed, heard = needed-1, heard+1
 			}
 		case <-ctx.Done():
 			open = 0
-		case <-s.ctx.Done():
+		case <-rp.ctx.Done():
 			return store.ErrEngineClosed
 		}
 	}
@@ -101,11 +101,11 @@ type vectorQueries struct {
 
 // queryVector queues a query. It never joins an exchange that has begun, whose answer could
 // lack a write that was acknowledged before the read.
-func (s *Store) queryVector(peer p2p.NodeID, q vectorQuery) {
-	if !s.alive(peer) {
+func (rp *readPath) queryVector(peer p2p.NodeID, q vectorQuery) {
+	if !rp.net.alive(peer) {
 		q.results <- vectorResult{err: p2p.ErrUnreachable}
-	} else if s.vectorQueries.add(peer, q) {
-		s.spawn(func() { s.runVectorQueries(peer) })
+	} else if rp.vectorQueries.add(peer, q) {
+		rp.spawn(func() { rp.runVectorQueries(peer) })
 	}
 }
 
@@ -136,14 +136,14 @@ const vectorQueryWait = 5 * time.Millisecond
 // runVectorQueries exchanges vectors with a peer until no query is waiting. Queries that arrive
 // during an exchange share the next one. If the peer is far away or the exchange is lost, another
 // goroutine takes over.
-func (s *Store) runVectorQueries(peer p2p.NodeID) {
-	for qs := s.vectorQueries.take(peer); len(qs) > 0; qs = s.vectorQueries.take(peer) {
+func (rp *readPath) runVectorQueries(peer p2p.NodeID) {
+	for qs := rp.vectorQueries.take(peer); len(qs) > 0; qs = rp.vectorQueries.take(peer) {
 		patience := vectorQueryWait
 		if len(qs) == wire.MaxVectors {
 			patience = 0 // more queries may already be waiting
 		}
-		takeover := time.AfterFunc(patience, func() { s.spawn(func() { s.runVectorQueries(peer) }) })
-		if s.exchangeFor(peer, qs); !takeover.Stop() {
+		takeover := time.AfterFunc(patience, func() { rp.spawn(func() { rp.runVectorQueries(peer) }) })
+		if rp.exchangeFor(peer, qs); !takeover.Stop() {
 			return
 		}
 		runtime.Gosched() // runnable goroutines may queue more
@@ -152,16 +152,16 @@ func (s *Store) runVectorQueries(peer p2p.NodeID) {
 
 // exchangeFor answers queries. A peer that has not caught up with a partition does not count as
 // its owner.
-func (s *Store) exchangeFor(peer p2p.NodeID, qs []vectorQuery) {
+func (rp *readPath) exchangeFor(peer p2p.NodeID, qs []vectorQuery) {
 	ps := make([]store.Partition, len(qs))
 	for i, q := range qs {
 		ps[i] = q.partition
 	}
 	slices.Sort(ps)
 	ps = slices.Compact(ps)
-	ctx, cancel := context.WithTimeout(s.ctx, readAttempt)
+	ctx, cancel := context.WithTimeout(rp.ctx, readAttempt)
 	defer cancel()
-	answer, err := s.exchangeVectors(ctx, peer, ps)
+	answer, err := rp.antiEntropy.exchangeVectors(ctx, peer, ps)
 	for _, q := range qs {
 		if err != nil || !answer.ready(q.partition) {
 			q.results <- vectorResult{err: cmp.Or(err, wire.ErrNotServing)}

@@ -16,6 +16,19 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
+// readPath answers the reads of clients and peers: from the cache, this node's copy or another owner. It first waits
+// for the session's writes, a quorum or a takeover, as the request demands.
+type readPath struct {
+	*base
+	copies      *localCopies
+	net         *network
+	replicator  *replicator
+	stream      *changeStream
+	antiEntropy *antiEntropy
+
+	vectorQueries vectorQueries
+}
+
 // sessionWait is the maximum time that an owner waits for a session's write to arrive before the
 // request goes to another owner.
 const sessionWait = 250 * time.Millisecond
@@ -28,8 +41,8 @@ func (lc *localCopies) serves(p store.Partition) bool {
 }
 
 // awaitDemand waits until this node meets the requirements of a read, or returns why it cannot.
-func (s *Store) awaitDemand(ctx context.Context, p store.Partition, d wire.Demand) error {
-	if !s.serves(p) {
+func (rp *readPath) awaitDemand(ctx context.Context, p store.Partition, d wire.Demand) error {
+	if !rp.copies.serves(p) {
 		return wire.ErrNotServing
 	}
 	if d.None() {
@@ -39,28 +52,28 @@ func (s *Store) awaitDemand(ctx context.Context, p store.Partition, d wire.Deman
 	if err != nil {
 		return err
 	}
-	if err := s.awaitSession(ctx, p, needs); err != nil {
+	if err := rp.awaitSession(ctx, p, needs); err != nil {
 		return err
 	}
 	if d.Quorum {
-		return s.fetchQuorum(ctx, p, d.Everyone)
+		return rp.fetchQuorum(ctx, p, d.Everyone)
 	}
 	if d.Coordinator {
-		return s.takeOver(ctx, p, d.Serial)
+		return rp.takeOver(ctx, p, d.Serial)
 	}
 	return nil
 }
 
 // readHere serves a read from this node's rows once its requirements are met. It checks again after
 // the read, since the ring may have changed and the copy been dropped while it waited.
-func (s *Store) readHere(ctx context.Context, p store.Partition, d wire.Demand, read func() error) error {
-	if err := s.awaitDemand(ctx, p, d); err != nil {
+func (rp *readPath) readHere(ctx context.Context, p store.Partition, d wire.Demand, read func() error) error {
+	if err := rp.awaitDemand(ctx, p, d); err != nil {
 		return err
 	}
 	if err := read(); err != nil {
 		return err
 	}
-	if !s.serves(p) {
+	if !rp.copies.serves(p) {
 		return wire.ErrNotServing
 	}
 	return nil
@@ -69,9 +82,9 @@ func (s *Store) readHere(ctx context.Context, p store.Partition, d wire.Demand, 
 // Current reports whether a valid cached answer on this node is as good as a local read:
 // the node owns the slot, has caught up with its partition, and has applied what the
 // context's session wrote there.
-func (s *Store) Current(ctx context.Context, slot store.Slot) bool {
-	p := s.partitionOf(slot)
-	if !s.serves(p) {
+func (rp *readPath) Current(ctx context.Context, slot store.Slot) bool {
+	p := rp.partitionOf(slot)
+	if !rp.copies.serves(p) {
 		return false
 	}
 	r := store.RequestOf(ctx)
@@ -82,17 +95,17 @@ func (s *Store) Current(ctx context.Context, slot store.Slot) bool {
 		return false
 	}
 	needs := r.Needs(p)
-	return len(needs) == 0 || s.hasSessionWrites(p, wire.VectorOf(needs))
+	return len(needs) == 0 || rp.hasSessionWrites(p, wire.VectorOf(needs))
 }
 
 // hasSessionWrites reports whether the writes that a session needs are applied here. The ranges in
 // needs begin and end with writes of the session and may include other writes in between. If those
 // are lost, the last write of the range is enough, or the session would never be served again.
-func (s *Store) hasSessionWrites(p store.Partition, needs *causal.Vector) bool {
-	missing := s.partitions[p].missing(needs)
+func (rp *readPath) hasSessionWrites(p store.Partition, needs *causal.Vector) bool {
+	missing := rp.partitions[p].missing(needs)
 	for _, r := range missing.Replicas() {
 		last := causal.Dot{Replica: r, Seq: needs.Max(r)}
-		if missing.Contains(last) || !s.areLostBefore(p, last, missing) {
+		if missing.Contains(last) || !rp.areLostBefore(p, last, missing) {
 			return false
 		}
 	}
@@ -101,12 +114,12 @@ func (s *Store) hasSessionWrites(p store.Partition, needs *causal.Vector) bool {
 
 // areLostBefore reports whether no member has the missing dots of an incarnation that has ended. An incarnation
 // that is not in this node's view may be new, if a member has another view.
-func (s *Store) areLostBefore(id store.Partition, last causal.Dot, missing *causal.Vector) bool {
-	place := s.placement.Load()
-	if place.replicas[last.Replica] || s.membership.Diverged() || !s.Steady() {
+func (rp *readPath) areLostBefore(id store.Partition, last causal.Dot, missing *causal.Vector) bool {
+	place := rp.placement.Load()
+	if place.replicas[last.Replica] || rp.net.membership.Diverged() || !rp.net.Steady() {
 		return false
 	}
-	p := s.partitions[id]
+	p := rp.partitions[id]
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return !slices.ContainsFunc(place.sets[id].peers, func(peer p2p.NodeID) bool {
@@ -117,16 +130,16 @@ func (s *Store) areLostBefore(id store.Partition, last causal.Dot, missing *caus
 }
 
 // awaitSession waits until all needs are applied here, for a limited time.
-func (s *Store) awaitSession(ctx context.Context, p store.Partition, needs *causal.Vector) error {
-	if s.hasSessionWrites(p, needs) {
+func (rp *readPath) awaitSession(ctx context.Context, p store.Partition, needs *causal.Vector) error {
+	if rp.hasSessionWrites(p, needs) {
 		return nil
 	}
-	s.requestFlush(p)
+	rp.replicator.requestFlush(p)
 	deadline := time.NewTimer(sessionWait)
 	defer deadline.Stop()
 	for {
-		applied := s.applied.wait()
-		if s.hasSessionWrites(p, needs) {
+		applied := rp.copies.applied.wait()
+		if rp.hasSessionWrites(p, needs) {
 			return nil
 		}
 		select {

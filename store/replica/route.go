@@ -10,16 +10,16 @@ import (
 )
 
 // Get implements store.Rows.
-func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
+func (rp *readPath) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	if tooLong(k) {
 		return crdt.Row{}, store.ErrNotFound
 	}
-	rows, err := s.gets().one(ctx, k)
+	rows, err := rp.gets().one(ctx, k)
 	if err != nil {
 		return crdt.Row{}, err
 	}
 	if !rows[0].Exists() {
-		return s.confirmMiss(ctx, k)
+		return rp.confirmMiss(ctx, k)
 	}
 	return rows[0], nil
 }
@@ -31,43 +31,43 @@ func tooLong(k store.Key) bool { return len(k.Sort) > store.MaxSort }
 // isLocalBackgroundRead reports whether a read is background work of this node on a partition that
 // it serves. These are the majority of reads, and are not reported to the Router. The caller must
 // check afterwards that the node still serves the partition.
-func (s *Store) isLocalBackgroundRead(ctx context.Context, p store.Partition) bool {
-	return store.RequestOf(ctx) == nil && s.serves(p)
+func (rp *readPath) isLocalBackgroundRead(ctx context.Context, p store.Partition) bool {
+	return store.RequestOf(ctx) == nil && rp.copies.serves(p)
 }
 
 // readOrder returns job.order for a read.
-func (s *Store) readOrder(p store.Partition, d wire.Demand) []p2p.NodeID {
+func (rp *readPath) readOrder(p store.Partition, d wire.Demand) []p2p.NodeID {
 	if d.Coordinator {
-		return s.coordinatorOrder(p, d.Serial)
+		return rp.net.coordinatorOrder(p, d.Serial)
 	}
 	return nil
 }
 
 // getAt reads keys of one partition at its best owner.
-func (s *Store) getAt(ctx context.Context, p store.Partition, d wire.Demand, ks []store.Key) ([]crdt.Row, error) {
-	if d.None() && s.isLocalBackgroundRead(ctx, p) {
-		if rows, err := s.getLocal(ks); err == nil && s.serves(p) {
+func (rp *readPath) getAt(ctx context.Context, p store.Partition, d wire.Demand, ks []store.Key) ([]crdt.Row, error) {
+	if d.None() && rp.isLocalBackgroundRead(ctx, p) {
+		if rows, err := rp.copies.getLocal(ks); err == nil && rp.copies.serves(p) {
 			return rows, nil
 		}
 	}
 	return job[[]crdt.Row]{
-		net: s.network, op: OpRead, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
+		net: rp.net, op: OpRead, partition: p, order: rp.readOrder(p, d), preferLocal: d.None(),
 		local: func(ctx context.Context) (rows []crdt.Row, err error) {
-			err = s.readHere(ctx, p, d, func() (err error) {
-				rows, err = s.getLocal(ks)
+			err = rp.readHere(ctx, p, d, func() (err error) {
+				rows, err = rp.copies.getLocal(ks)
 				return err
 			})
 			return rows, err
 		},
 		remote: func(ctx context.Context, node p2p.NodeID) ([]crdt.Row, error) {
-			return s.getRemote(ctx, node, p, d, ks)
+			return rp.getRemote(ctx, node, p, d, ks)
 		},
 	}.run(ctx)
 }
 
 // Scan implements store.Rows.
-func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
-	found, err := s.scans().one(ctx, r)
+func (rp *readPath) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
+	found, err := rp.scans().one(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -75,30 +75,32 @@ func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) 
 }
 
 // scanAt scans a range at its best owner.
-func (s *Store) scanAt(ctx context.Context, p store.Partition, d wire.Demand, r store.Range) ([]store.Entry, error) {
-	if d.None() && s.isLocalBackgroundRead(ctx, p) {
-		if out, err := s.scanLocal(r); err == nil && s.serves(p) {
+func (rp *readPath) scanAt(
+	ctx context.Context, p store.Partition, d wire.Demand, r store.Range,
+) ([]store.Entry, error) {
+	if d.None() && rp.isLocalBackgroundRead(ctx, p) {
+		if out, err := rp.copies.scanLocal(r); err == nil && rp.copies.serves(p) {
 			return out, nil
 		}
 	}
 	return job[[]store.Entry]{
-		net: s.network, op: OpScan, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
+		net: rp.net, op: OpScan, partition: p, order: rp.readOrder(p, d), preferLocal: d.None(),
 		local: func(ctx context.Context) (out []store.Entry, err error) {
-			err = s.readHere(ctx, p, d, func() (err error) {
-				out, err = s.scanLocal(r)
+			err = rp.readHere(ctx, p, d, func() (err error) {
+				out, err = rp.copies.scanLocal(r)
 				return err
 			})
 			return out, err
 		},
 		remote: func(ctx context.Context, node p2p.NodeID) ([]store.Entry, error) {
-			return s.scanRemote(ctx, node, p, d, r)
+			return rp.scanRemote(ctx, node, p, d, r)
 		},
 	}.run(ctx)
 }
 
 // Count implements store.Rows.
-func (s *Store) Count(ctx context.Context, r store.Range) (int, error) {
-	counts, err := s.counts().one(ctx, r)
+func (rp *readPath) Count(ctx context.Context, r store.Range) (int, error) {
+	counts, err := rp.counts().one(ctx, r)
 	if err != nil {
 		return 0, err
 	}
@@ -106,18 +108,18 @@ func (s *Store) Count(ctx context.Context, r store.Range) (int, error) {
 }
 
 // countAt counts ranges of one partition at its best owner.
-func (s *Store) countAt(ctx context.Context, p store.Partition, d wire.Demand, rs []store.Range) ([]int, error) {
+func (rp *readPath) countAt(ctx context.Context, p store.Partition, d wire.Demand, rs []store.Range) ([]int, error) {
 	return job[[]int]{
-		net: s.network, op: OpScan, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
+		net: rp.net, op: OpScan, partition: p, order: rp.readOrder(p, d), preferLocal: d.None(),
 		local: func(ctx context.Context) (counts []int, err error) {
-			err = s.readHere(ctx, p, d, func() (err error) {
-				counts, err = s.countLocal(rs)
+			err = rp.readHere(ctx, p, d, func() (err error) {
+				counts, err = rp.copies.countLocal(rs)
 				return err
 			})
 			return counts, err
 		},
 		remote: func(ctx context.Context, node p2p.NodeID) ([]int, error) {
-			return s.countRemote(ctx, node, p, d, rs)
+			return rp.countRemote(ctx, node, p, d, rs)
 		},
 	}.run(ctx)
 }

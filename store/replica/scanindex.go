@@ -26,14 +26,14 @@ type share struct {
 
 // ScanIndex implements store.Rows. If an owner fails, another one is asked for its
 // partitions.
-func (s *Store) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error) {
+func (rp *readPath) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error) {
 	memo.Untracked(ctx)
-	place := s.placement.Load()
+	place := rp.placement.Load()
 	if place == nil {
 		return nil, store.Coverage{}, store.ErrUnavailable
 	}
-	coverage := store.Coverage{Asked: len(s.partitions)}
-	missing := make([]bool, len(s.partitions))
+	coverage := store.Coverage{Asked: len(rp.partitions)}
+	missing := make([]bool, len(rp.partitions))
 	for i := range missing {
 		missing[i] = true
 	}
@@ -41,11 +41,11 @@ func (s *Store) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entr
 	var failed error
 	owners := scanOwners{failed: map[p2p.NodeID]bool{}}
 	for coverage.Answered < coverage.Asked {
-		shares := s.cover(ctx, place, missing, owners.mayAnswer)
-		if len(shares) == 0 && !owners.askRefusers(ctx, s, missing) {
+		shares := rp.cover(ctx, place, missing, owners.mayAnswer)
+		if len(shares) == 0 && !owners.askRefusers(ctx, rp, missing) {
 			break
 		}
-		for _, sh := range s.scanShares(ctx, place, shares, r) {
+		for _, sh := range rp.scanShares(ctx, place, shares, r) {
 			if sh.err != nil {
 				owners.noteFailure(sh)
 				failed = worse(failed, sh.err)
@@ -101,7 +101,7 @@ func (o *scanOwners) noteFailure(sh *share) {
 
 // askRefusers is the last resort: it asks the peers that have refused which of the missing partitions they do serve.
 // It does so once, and reports whether any has answered.
-func (o *scanOwners) askRefusers(ctx context.Context, s *Store, missing []bool) bool {
+func (o *scanOwners) askRefusers(ctx context.Context, rp *readPath, missing []bool) bool {
 	if o.served != nil {
 		return false
 	}
@@ -113,11 +113,11 @@ func (o *scanOwners) askRefusers(ctx context.Context, s *Store, missing []bool) 
 		}
 	}
 	for _, node := range o.refusers {
-		if node == s.cfg.Self {
+		if node == rp.cfg.Self {
 			continue
 		}
 		for some := range slices.Chunk(ps, wire.MaxVectors) {
-			answer, err := s.exchangeVectors(ctx, node, some)
+			answer, err := rp.antiEntropy.exchangeVectors(ctx, node, some)
 			if err != nil {
 				break
 			}
@@ -140,26 +140,26 @@ func worse(a, b error) error {
 
 // cover assigns the missing partitions to owners that fit: to this node if it
 // serves them, and the others to the healthiest peers.
-func (s *Store) cover(
+func (rp *readPath) cover(
 	ctx context.Context, place *placement, missing []bool, fits func(p2p.NodeID, store.Partition) bool,
 ) []*share {
 	var shares []*share
-	at, order := map[p2p.NodeID]*share{}, s.ordered(OpIndex, place.owners)
-	for i := range s.partitions {
+	at, order := map[p2p.NodeID]*share{}, rp.net.ordered(OpIndex, place.owners)
+	for i := range rp.partitions {
 		p := store.Partition(i)
 		if !missing[p] {
 			continue
 		}
-		node := s.cfg.Self
-		if !fits(node, p) || !s.serves(p) {
-			node = place.firstOwner(p, order, func(owner p2p.NodeID) bool { return fits(owner, p) && !s.isLost(owner) })
+		node := rp.cfg.Self
+		if !fits(node, p) || !rp.copies.serves(p) {
+			node = place.firstOwner(p, order, func(owner p2p.NodeID) bool { return fits(owner, p) && !rp.net.isLost(owner) })
 		}
 		if node == "" {
 			continue
 		}
 		sh := at[node]
 		if sh == nil {
-			sh = &share{node: node, wanted: make([]bool, len(s.partitions))}
+			sh = &share{node: node, wanted: make([]bool, len(rp.partitions))}
 			at[node] = sh
 			shares = append(shares, sh)
 		}
@@ -172,11 +172,11 @@ func (s *Store) cover(
 }
 
 // scanShares scans all shares concurrently and fills in their results.
-func (s *Store) scanShares(ctx context.Context, place *placement, shares []*share, r store.IndexRange) []*share {
+func (rp *readPath) scanShares(ctx context.Context, place *placement, shares []*share, r store.IndexRange) []*share {
 	var group errgroup.Group
 	for _, sh := range shares {
 		group.Go(func() error {
-			sh.entries, sh.err = s.scanShare(ctx, place, sh, r)
+			sh.entries, sh.err = rp.scanShare(ctx, place, sh, r)
 			return nil
 		})
 	}
@@ -186,20 +186,24 @@ func (s *Store) scanShares(ctx context.Context, place *placement, shares []*shar
 
 // scanShare scans a share on its node. If that is a peer and slow, the other owners of
 // the same partitions are asked as well.
-func (s *Store) scanShare(ctx context.Context, place *placement, sh *share, r store.IndexRange) ([]store.Entry, error) {
-	if sh.node == s.cfg.Self {
-		return s.scanIndexAt(ctx, sh, r)
+func (rp *readPath) scanShare(
+	ctx context.Context, place *placement, sh *share, r store.IndexRange,
+) ([]store.Entry, error) {
+	if sh.node == rp.cfg.Self {
+		return rp.scanIndexAt(ctx, sh, r)
 	}
-	entries, _, err := hedge(ctx, s.network, OpIndex,
-		func(ctx context.Context) ([]store.Entry, error) { return s.scanIndexAt(ctx, sh, r) },
-		func(ctx context.Context) ([]store.Entry, error) { return s.scanIndexOnOthers(ctx, place, sh, r) })
+	entries, _, err := hedge(ctx, rp.net, OpIndex,
+		func(ctx context.Context) ([]store.Entry, error) { return rp.scanIndexAt(ctx, sh, r) },
+		func(ctx context.Context) ([]store.Entry, error) { return rp.scanIndexOnOthers(ctx, place, sh, r) })
 	return entries, err
 }
 
 // scanIndexOnOthers scans the partitions of a share on nodes other than the share's own. It fails
 // unless it covers all of them.
-func (s *Store) scanIndexOnOthers(ctx context.Context, place *placement, sh *share, r store.IndexRange) ([]store.Entry, error) {
-	others := s.cover(ctx, place, sh.wanted, func(node p2p.NodeID, _ store.Partition) bool { return node != sh.node })
+func (rp *readPath) scanIndexOnOthers(
+	ctx context.Context, place *placement, sh *share, r store.IndexRange,
+) ([]store.Entry, error) {
+	others := rp.cover(ctx, place, sh.wanted, func(node p2p.NodeID, _ store.Partition) bool { return node != sh.node })
 	covered := make([]bool, len(sh.wanted))
 	group, ctx := errgroup.WithContext(ctx)
 	for _, other := range others {
@@ -207,7 +211,7 @@ func (s *Store) scanIndexOnOthers(ctx context.Context, place *placement, sh *sha
 			covered[p] = covered[p] || wanted
 		}
 		group.Go(func() (err error) {
-			other.entries, err = s.scanIndexAt(ctx, other, r)
+			other.entries, err = rp.scanIndexAt(ctx, other, r)
 			return err
 		})
 	}
@@ -222,16 +226,16 @@ func (s *Store) scanIndexOnOthers(ctx context.Context, place *placement, sh *sha
 	return out, err
 }
 
-func (s *Store) scanIndexAt(ctx context.Context, sh *share, r store.IndexRange) (entries []store.Entry, err error) {
-	done := s.cfg.Router.Begin(OpIndex, sh.node)
+func (rp *readPath) scanIndexAt(ctx context.Context, sh *share, r store.IndexRange) (entries []store.Entry, err error) {
+	done := rp.cfg.Router.Begin(OpIndex, sh.node)
 	defer func() { done(outcomeOf(err)) }()
-	if sh.node != s.cfg.Self {
-		return s.scanIndexRemote(ctx, sh, r)
+	if sh.node != rp.cfg.Self {
+		return rp.scanIndexRemote(ctx, sh, r)
 	}
-	if err := s.awaitDemands(ctx, sh.needs); err != nil {
+	if err := rp.awaitDemands(ctx, sh.needs); err != nil {
 		return nil, err
 	}
-	return s.scanIndexLocal(r, sh.wanted)
+	return rp.copies.scanIndexLocal(r, sh.wanted)
 }
 
 // ScanIndexHere reads rows of an indexed family in some partitions from this node's own

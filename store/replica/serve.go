@@ -66,58 +66,60 @@ func fitting[Q any](qs []Q, keyBytes func(Q) int) []Q {
 	return qs
 }
 
-func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readRequest) (reply readReply, err error) {
-	if int(request.Partition) >= len(s.partitions) || len(request.Keys) > wire.MaxRead || len(request.Counted) > wire.MaxRead || len(request.ID) > store.MaxRequestID {
+func (rp *readPath) handleRead(ctx context.Context, from p2p.NodeID, request readRequest) (reply readReply, err error) {
+	tooMany := len(request.Keys) > wire.MaxRead || len(request.Counted) > wire.MaxRead
+	if int(request.Partition) >= len(rp.partitions) || tooMany || len(request.ID) > store.MaxRequestID {
 		return readReply{}, wire.ErrMalformed
 	}
-	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
+	defer func(began time.Time) { rp.net.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
 	if request.Partial {
 		defer reply.truncate()
 	}
 	switch {
-	case request.Range != nil && s.lacks(request.Range.Family), request.Index != nil && s.lacks(request.Index.Family):
+	case request.Range != nil && rp.copies.lacks(request.Range.Family),
+		request.Index != nil && rp.copies.lacks(request.Index.Family):
 		return readReply{}, wire.ErrNotServing
 	case request.Range != nil:
 		r := *request.Range
-		if s.partitionOf(r.Slot) != request.Partition || r.Limit < 1 || r.Limit > wire.MaxRead {
+		if rp.partitionOf(r.Slot) != request.Partition || r.Limit < 1 || r.Limit > wire.MaxRead {
 			return readReply{}, wire.ErrMalformed
 		}
-		return s.handleRange(ctx, r, request)
+		return rp.handleRange(ctx, r, request)
 	case request.Index != nil:
-		return s.handleIndex(ctx, request)
+		return rp.handleIndex(ctx, request)
 	case len(request.Counted) > 0:
-		return s.handleCounts(ctx, request)
+		return rp.handleCounts(ctx, request)
 	default:
-		return s.handleGet(ctx, request)
+		return rp.handleGet(ctx, request)
 	}
 }
 
-func (s *Store) handleRange(ctx context.Context, r store.Range, request readRequest) (reply readReply, err error) {
-	err = s.readHere(ctx, request.Partition, request.Demand, func() error {
+func (rp *readPath) handleRange(ctx context.Context, r store.Range, request readRequest) (reply readReply, err error) {
+	err = rp.readHere(ctx, request.Partition, request.Demand, func() error {
 		if request.Seen != nil {
-			reply, err = s.handleUnseen(r, request)
+			reply, err = rp.handleUnseen(r, request)
 		} else {
-			reply, err = entriesReply(s.scanLocal(r))
+			reply, err = entriesReply(rp.copies.scanLocal(r))
 		}
 		return err
 	})
 	return reply, err
 }
 
-func (s *Store) handleGet(ctx context.Context, request readRequest) (readReply, error) {
+func (rp *readPath) handleGet(ctx context.Context, request readRequest) (readReply, error) {
 	ks := make([]store.Key, len(request.Keys))
 	for i, b := range request.Keys {
 		k, _, err := wire.ConsumeKey(b)
-		if err != nil || s.partitionOf(k.Slot) != request.Partition {
+		if err != nil || rp.partitionOf(k.Slot) != request.Partition {
 			return readReply{}, wire.ErrMalformed
 		}
-		if ks[i] = k; s.lacks(k.Family) {
+		if ks[i] = k; rp.copies.lacks(k.Family) {
 			return readReply{}, wire.ErrNotServing
 		}
 	}
 	var rows []crdt.Row
-	err := s.readHere(ctx, request.Partition, request.Demand, func() (err error) {
-		rows, err = s.getLocal(ks)
+	err := rp.readHere(ctx, request.Partition, request.Demand, func() (err error) {
+		rows, err = rp.copies.getLocal(ks)
 		return err
 	})
 	var reply readReply
@@ -127,40 +129,40 @@ func (s *Store) handleGet(ctx context.Context, request readRequest) (readReply, 
 	return reply, err
 }
 
-func (s *Store) handleCounts(ctx context.Context, request readRequest) (reply readReply, err error) {
+func (rp *readPath) handleCounts(ctx context.Context, request readRequest) (reply readReply, err error) {
 	for _, r := range request.Counted {
-		if s.partitionOf(r.Slot) != request.Partition || r.Limit < 1 {
+		if rp.partitionOf(r.Slot) != request.Partition || r.Limit < 1 {
 			return readReply{}, wire.ErrMalformed
 		}
 	}
-	err = s.readHere(ctx, request.Partition, request.Demand, func() error {
-		reply.Counts, err = s.countLocal(request.Counted)
+	err = rp.readHere(ctx, request.Partition, request.Demand, func() error {
+		reply.Counts, err = rp.copies.countLocal(request.Counted)
 		return err
 	})
 	return reply, err
 }
 
-func (s *Store) handleIndex(ctx context.Context, request readRequest) (readReply, error) {
+func (rp *readPath) handleIndex(ctx context.Context, request readRequest) (readReply, error) {
 	r := *request.Index
-	if len(request.Wanted) != len(s.partitions) || r.Limit < 1 || r.Limit > wire.MaxRead {
+	if len(request.Wanted) != len(rp.partitions) || r.Limit < 1 || r.Limit > wire.MaxRead {
 		return readReply{}, wire.ErrMalformed
 	}
-	if !s.servesAll(request.Wanted) {
+	if !rp.copies.servesAll(request.Wanted) {
 		return readReply{}, wire.ErrNotServing
 	}
-	if err := s.awaitDemands(ctx, request.Needs); err != nil {
+	if err := rp.awaitDemands(ctx, request.Needs); err != nil {
 		return readReply{}, err
 	}
-	return entriesReply(s.scanIndexLocal(r, request.Wanted))
+	return entriesReply(rp.copies.scanIndexLocal(r, request.Wanted))
 }
 
 // awaitDemands is awaitDemand for several partitions.
-func (s *Store) awaitDemands(ctx context.Context, needs []wire.PartitionDemand) error {
+func (rp *readPath) awaitDemands(ctx context.Context, needs []wire.PartitionDemand) error {
 	for _, n := range needs {
-		if int(n.Partition) >= len(s.partitions) {
+		if int(n.Partition) >= len(rp.partitions) {
 			return wire.ErrMalformed
 		}
-		if err := s.awaitDemand(ctx, n.Partition, n.Demand); err != nil {
+		if err := rp.awaitDemand(ctx, n.Partition, n.Demand); err != nil {
 			return err
 		}
 	}
@@ -209,9 +211,9 @@ const (
 )
 
 // ask sends a read to a node.
-func (s *Store) ask(ctx context.Context, node p2p.NodeID, request readRequest, reply *readReply) error {
+func (rp *readPath) ask(ctx context.Context, node p2p.NodeID, request readRequest, reply *readReply) error {
 	request.ID = store.RequestOf(ctx).Name()
-	return s.attempt(ctx, node, protoRead, request, reply)
+	return rp.net.attempt(ctx, node, protoRead, request, reply)
 }
 
 // attempt is like call, for a read. A node that does not answer in time counts as unreachable.
@@ -229,7 +231,9 @@ func (nw *network) attempt(ctx context.Context, node p2p.NodeID, protocol string
 }
 
 // getRemote reads keys on another node, in as many requests as they and their rows need.
-func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, ks []store.Key) ([]crdt.Row, error) {
+func (rp *readPath) getRemote(
+	ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, ks []store.Key,
+) ([]crdt.Row, error) {
 	rows := make([]crdt.Row, 0, len(ks))
 	for len(rows) < len(ks) {
 		request := readRequest{Partition: p, Demand: d, Partial: true}
@@ -237,7 +241,7 @@ func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partitio
 			request.Keys = append(request.Keys, wire.AppendKey(nil, k))
 		}
 		var reply readReply
-		if err := s.ask(ctx, node, request, &reply); err != nil {
+		if err := rp.ask(ctx, node, request, &reply); err != nil {
 			return nil, err
 		}
 		if n := len(reply.Rows); n == 0 || n > len(request.Keys) || n < len(request.Keys) && !reply.More {
@@ -256,13 +260,15 @@ func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partitio
 }
 
 // countRemote counts ranges on another node, in as many requests as their keys need.
-func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, rs []store.Range) ([]int, error) {
+func (rp *readPath) countRemote(
+	ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, rs []store.Range,
+) ([]int, error) {
 	memo.Untracked(ctx)
 	counts := make([]int, 0, len(rs))
 	for len(counts) < len(rs) {
 		part := fitting(rs[len(counts):], func(r store.Range) int { return len(r.Prefix) + len(r.After) })
 		var reply readReply
-		if err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Counted: part}, &reply); err != nil {
+		if err := rp.ask(ctx, node, readRequest{Partition: p, Demand: d, Counted: part}, &reply); err != nil {
 			return nil, err
 		}
 		if len(reply.Counts) != len(part) {
@@ -274,9 +280,11 @@ func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partit
 }
 
 // scanRemote scans a range on another node.
-func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, r store.Range) ([]store.Entry, error) {
+func (rp *readPath) scanRemote(
+	ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, r store.Range,
+) ([]store.Entry, error) {
 	memo.Untracked(ctx)
-	return s.scanPages(ctx, node, r.After, r.Limit, func(after string, limit int) readRequest {
+	return rp.scanPages(ctx, node, r.After, r.Limit, func(after string, limit int) readRequest {
 		part := r
 		part.After, part.Limit = after, limit
 		return readRequest{Partition: p, Demand: d, Range: &part}
@@ -284,8 +292,8 @@ func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partiti
 }
 
 // scanIndexRemote scans a share of an index on its node.
-func (s *Store) scanIndexRemote(ctx context.Context, sh *share, r store.IndexRange) ([]store.Entry, error) {
-	return s.scanPages(ctx, sh.node, r.After, r.Limit, func(after string, limit int) readRequest {
+func (rp *readPath) scanIndexRemote(ctx context.Context, sh *share, r store.IndexRange) ([]store.Entry, error) {
+	return rp.scanPages(ctx, sh.node, r.After, r.Limit, func(after string, limit int) readRequest {
 		part := r
 		part.After, part.Limit = after, limit
 		return readRequest{Index: &part, Wanted: sh.wanted, Needs: sh.needs}
@@ -293,13 +301,15 @@ func (s *Store) scanIndexRemote(ctx context.Context, sh *share, r store.IndexRan
 }
 
 // scanPages reads up to limit rows after a key from another node, in as many requests as they need.
-func (s *Store) scanPages(ctx context.Context, node p2p.NodeID, after string, limit int, page func(after string, limit int) readRequest) (all []store.Entry, _ error) {
+func (rp *readPath) scanPages(
+	ctx context.Context, node p2p.NodeID, after string, limit int, page func(after string, limit int) readRequest,
+) (all []store.Entry, _ error) {
 	for ; ; after = all[len(all)-1].Key.Sort {
 		asked := min(limit-len(all), wire.MaxRead)
 		request := page(after, asked)
 		request.Partial = true
 		var reply readReply
-		if err := s.ask(ctx, node, request, &reply); err != nil {
+		if err := rp.ask(ctx, node, request, &reply); err != nil {
 			return nil, err
 		}
 		found, err := reply.entries()

@@ -122,6 +122,7 @@ type Store struct {
 	*changeStream
 	*applier
 	*antiEntropy
+	*readPath
 
 	lastStop      orderlyStop
 	awaitingProof atomic.Bool // its witness is reachable, and has not answered yet
@@ -129,8 +130,6 @@ type Store struct {
 
 	*changeLog
 	membership *membership.Manager
-
-	vectorQueries vectorQueries
 }
 
 // Open starts a Store on an engine. It registers its handlers with the transport and returns
@@ -195,10 +194,7 @@ func (s *Store) start() {
 // newStore connects the parts, from the lowest up. It reads nothing and starts nothing.
 func newStore(cfg Config) *Store {
 	b, kicks := newBase(cfg), make(kickQueue, 64)
-	s := &Store{
-		base:          b,
-		vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
-	}
+	s := &Store{base: b}
 	s.changeLog = &changeLog{base: b}
 	s.localCopies = newLocalCopies(b, s.changeLog, kicks)
 	s.network = newNetwork(b, s.localCopies, kicks)
@@ -206,7 +202,11 @@ func newStore(cfg Config) *Store {
 	s.changeStream = newChangeStream(b, s.localCopies, s.network)
 	s.applier = newApplier(b, s.localCopies, s.network, s.replicator, s.changeStream)
 	s.antiEntropy = newAntiEntropy(b, s.localCopies, s.network, s.applier, kicks)
-	s.changeStream.await = s.awaitDemands
+	s.readPath = &readPath{
+		base: b, copies: s.localCopies, net: s.network, replicator: s.replicator, stream: s.changeStream,
+		antiEntropy: s.antiEntropy, vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
+	}
+	s.changeStream.await = s.readPath.awaitDemands
 	return s
 }
 
@@ -292,8 +292,8 @@ func (s *Store) register() {
 	handle(nw, protoStopped, s.handleStopped)
 	handle(nw, protoStarted, s.handleStarted)
 	handle(nw, protoCompare, s.antiEntropy.handleCompare)
-	handle(nw, protoRead, unlessDraining(nw, s.handleRead))
-	handle(nw, protoLookup, unlessDraining(nw, s.handleLookup))
+	handle(nw, protoRead, unlessDraining(nw, s.readPath.handleRead))
+	handle(nw, protoLookup, unlessDraining(nw, s.readPath.handleLookup))
 	handle(nw, protoRenew, unlessDraining(nw, s.changeStream.publisher.HandleRenew))
 	handle(nw, protoFill, unlessDraining(nw, s.changeStream.handleFill))
 	handle(nw, protoWatermark, s.changeStream.handleWatermark)

@@ -27,25 +27,25 @@ func (nw *network) coordinatorOrder(p store.Partition, serial bool) []p2p.NodeID
 }
 
 // standsIn reports whether this node believes that another one is the partition's coordinator.
-func (s *Store) standsIn(p store.Partition, serial bool) bool {
-	return s.coordinatorOrder(p, serial)[0] != s.cfg.Self
+func (rp *readPath) standsIn(p store.Partition, serial bool) bool {
+	return rp.net.coordinatorOrder(p, serial)[0] != rp.cfg.Self
 }
 
 // failedOver reports whether an owner has failed since this node last took the partition over.
-func (s *Store) failedOver(p store.Partition) bool {
-	return s.partitions[p].tookOver.Load() != s.livenessChanges.Load() &&
-		slices.ContainsFunc(s.placement.Load().sets[p].owners, func(node p2p.NodeID) bool { return !s.alive(node) })
+func (rp *readPath) failedOver(p store.Partition) bool {
+	return rp.partitions[p].tookOver.Load() != rp.net.livenessChanges.Load() &&
+		slices.ContainsFunc(rp.placement.Load().sets[p].owners, func(node p2p.NodeID) bool { return !rp.net.alive(node) })
 }
 
 // takeOver fetches the writes that another coordinator may have acknowledged, before this node acts as a partition's
 // coordinator. It does not fail if no owner is reachable: each side of a split decides for itself.
-func (s *Store) takeOver(ctx context.Context, p store.Partition, serial bool) (err error) {
-	switch changes := s.livenessChanges.Load(); {
-	case s.standsIn(p, serial): // each time, since the coordinator may be serving others; it may also be silent
-		err = s.fetchQuorum(ctx, p, false)
-	case s.failedOver(p):
-		if err = s.fetchQuorum(ctx, p, true); err == nil && ctx.Err() == nil {
-			s.partitions[p].tookOver.Store(changes)
+func (rp *readPath) takeOver(ctx context.Context, p store.Partition, serial bool) (err error) {
+	switch changes := rp.net.livenessChanges.Load(); {
+	case rp.standsIn(p, serial): // each time, since the coordinator may be serving others; it may also be silent
+		err = rp.fetchQuorum(ctx, p, false)
+	case rp.failedOver(p):
+		if err = rp.fetchQuorum(ctx, p, true); err == nil && ctx.Err() == nil {
+			rp.partitions[p].tookOver.Store(changes)
 		}
 	}
 	if errors.Is(err, store.ErrUnavailable) {
@@ -68,18 +68,18 @@ func (m batchRead[Q, A]) inTransaction(ctx context.Context, t *transact.Transact
 
 // atCoordinator reads queries of one slot from its coordinator.
 func (m batchRead[Q, A]) atCoordinator(ctx context.Context, qs []Q) ([]A, error) {
-	s, slot := m.s, m.slot(qs[0])
-	if s.placement.Load() == nil {
+	slot := m.slot(qs[0])
+	if m.rp.placement.Load() == nil {
 		return nil, store.ErrUnavailable
 	}
-	p, serial := s.partitionOf(slot), transact.Of(ctx).Serial(slot)
-	if s.Current(ctx, slot) && !s.standsIn(p, serial) && !s.failedOver(p) {
+	p, serial := m.rp.partitionOf(slot), transact.Of(ctx).Serial(slot)
+	if m.rp.Current(ctx, slot) && !m.rp.standsIn(p, serial) && !m.rp.failedOver(p) {
 		return m.anywhere(ctx, qs) // this node's rows, through the cache
 	}
 	memo.Observe(ctx, qs, m.asRead)
 	d := wire.DemandOf(ctx, p)
 	d.Coordinator, d.Serial = true, serial
-	as, err := m.at(s, ctx, p, d, qs)
+	as, err := m.at(m.rp, ctx, p, d, qs)
 	return as, noteGap(ctx, err)
 }
 

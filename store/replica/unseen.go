@@ -15,30 +15,32 @@ import (
 // applied, to be passed to the next call, on this node or any other. In whatever order
 // writes reach the owners, no row is returned twice or missed, except those beyond the
 // limit. The rows have their births, but no values or fields, so that they fit into one message.
-func (s *Store) ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vector) (entries []store.Entry, now *causal.Vector, err error) {
-	p := s.partitionOf(r.Slot)
+func (rp *readPath) ScanUnseen(
+	ctx context.Context, r store.Range, seen *causal.Vector,
+) (entries []store.Entry, now *causal.Vector, err error) {
+	p := rp.partitionOf(r.Slot)
 	d := wire.DemandOf(ctx, p)
 	type unseen struct {
 		rows []store.Entry
 		now  *causal.Vector
 	}
-	order := s.orderFor(OpScan, p)
+	order := rp.net.orderFor(OpScan, p)
 	// Another owner may still lack a write that the listener has already been told of.
-	at := slices.Index(order, s.subscriber.Source(p))
-	if at > 0 && !s.stores(p) && (streamHost{s.changeStream}).Healthy(order[at]) {
+	at := slices.Index(order, rp.stream.subscriber.Source(p))
+	if at > 0 && !rp.stores(p) && (streamHost{rp.stream}).Healthy(order[at]) {
 		order[0], order[at] = order[at], order[0]
 	}
 	out, err := job[unseen]{
-		net: s.network, op: OpScan, partition: p, order: order,
+		net: rp.net, op: OpScan, partition: p, order: order,
 		local: func(ctx context.Context) (u unseen, err error) {
-			err = s.readHere(ctx, p, d, func() (err error) {
-				u.rows, u.now, err = s.unseenLocal(p, r, seen)
+			err = rp.readHere(ctx, p, d, func() (err error) {
+				u.rows, u.now, err = rp.copies.unseenLocal(p, r, seen)
 				return err
 			})
 			return u, err
 		},
 		remote: func(ctx context.Context, node p2p.NodeID) (u unseen, err error) {
-			u.rows, u.now, err = s.unseenRemote(ctx, node, p, d, r, seen)
+			u.rows, u.now, err = rp.unseenRemote(ctx, node, p, d, r, seen)
 			return u, err
 		},
 	}.run(ctx)
@@ -70,10 +72,12 @@ func (lc *localCopies) unseenLocal(
 	return entries, now, err
 }
 
-func (s *Store) unseenRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
+func (rp *readPath) unseenRemote(
+	ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, r store.Range, seen *causal.Vector,
+) ([]store.Entry, *causal.Vector, error) {
 	var reply readReply
 	request := readRequest{Partition: p, Demand: d, Range: &r, Seen: seen.Append(nil)}
-	if err := s.ask(ctx, node, request, &reply); err != nil {
+	if err := rp.ask(ctx, node, request, &reply); err != nil {
 		return nil, nil, err
 	}
 	now, _, err := causal.ConsumeVector(reply.Now)
@@ -85,12 +89,12 @@ func (s *Store) unseenRemote(ctx context.Context, node p2p.NodeID, p store.Parti
 }
 
 // handleUnseen answers a call of ScanUnseen on another node.
-func (s *Store) handleUnseen(r store.Range, request readRequest) (readReply, error) {
+func (rp *readPath) handleUnseen(r store.Range, request readRequest) (readReply, error) {
 	seen, _, err := causal.ConsumeVector(request.Seen)
 	if err != nil {
 		return readReply{}, wire.ErrMalformed
 	}
-	entries, now, err := s.unseenLocal(request.Partition, r, seen)
+	entries, now, err := rp.copies.unseenLocal(request.Partition, r, seen)
 	if err != nil {
 		return readReply{}, err
 	}
