@@ -14,23 +14,25 @@ import (
 )
 
 // Export reads a point-in-time snapshot of a partition. See backup.Export.
-func (s *Store) Export(ctx context.Context, p store.Partition, asIs bool, begin func(*causal.Vector) error, row func(store.Entry) error) error {
-	return backup.Export(ctx, backupHost{s}, p, asIs, begin, row)
+func (wp *writePath) Export(
+	ctx context.Context, p store.Partition, asIs bool, begin func(*causal.Vector) error, row func(store.Entry) error,
+) error {
+	return backup.Export(ctx, backupHost{wp}, p, asIs, begin, row)
 }
 
 // Restore writes the rows of a backup, as backup.Restore describes.
-func (s *Store) Restore(ctx context.Context, rows []store.Entry) (restored, copies int, err error) {
-	return backup.Restore(ctx, backupHost{s}, rows)
+func (wp *writePath) Restore(ctx context.Context, rows []store.Entry) (restored, copies int, err error) {
+	return backup.Restore(ctx, backupHost{wp}, rows)
 }
 
 // backupHost implements backup.Source, backup.Cluster and backup.Owner.
-type backupHost struct{ *Store }
+type backupHost struct{ *writePath }
 
-func (h backupHost) Serves(p store.Partition) bool           { return h.serves(p) }
+func (h backupHost) Serves(p store.Partition) bool           { return h.copies.serves(p) }
 func (h backupHost) Vector(p store.Partition) *causal.Vector { return h.partitions[p].snapshot() }
 
 func (h backupHost) FetchQuorum(ctx context.Context, p store.Partition) error {
-	return h.fetchQuorum(ctx, p, false)
+	return h.reads.fetchQuorum(ctx, p, false)
 }
 
 func (h backupHost) Rows(p store.Partition, visit func(store.Entry) error) error {
@@ -59,7 +61,7 @@ func eachRow(snapshot store.Snapshot, first, last store.Slot, visit func(store.E
 
 func (h backupHost) Forward(ctx context.Context, request backup.Request) (backup.Reply, error) {
 	return job[backup.Reply]{
-		net: h.network, op: OpWrite, partition: request.Partition, order: h.coordinatorOrder(request.Partition, true),
+		net: h.net, op: OpWrite, partition: request.Partition, order: h.net.coordinatorOrder(request.Partition, true),
 		agreed:  true,
 		untimed: true, // much larger than other writes
 		local: func(ctx context.Context) (backup.Reply, error) {
@@ -68,7 +70,7 @@ func (h backupHost) Forward(ctx context.Context, request backup.Request) (backup
 		remote: func(ctx context.Context, node p2p.NodeID) (reply backup.Reply, err error) {
 			ctx, cancel := context.WithTimeout(ctx, writeAttempt)
 			defer cancel()
-			err = h.call(ctx, node, protoRestore, request, &reply)
+			err = h.net.call(ctx, node, protoRestore, request, &reply)
 			if interrupted(err) || errors.Is(err, context.DeadlineExceeded) {
 				err = store.ErrUncertain
 			}
@@ -82,7 +84,7 @@ func (h backupHost) handleRestore(ctx context.Context, _ p2p.NodeID, request bac
 }
 
 func (h backupHost) Prepare(ctx context.Context, p store.Partition) error {
-	if err := h.awaitDemand(ctx, p, wire.Demand{Quorum: true}); err != nil {
+	if err := h.reads.awaitDemand(ctx, p, wire.Demand{Quorum: true}); err != nil {
 		return err
 	}
 	return h.awaitProof(ctx, p)
@@ -91,14 +93,14 @@ func (h backupHost) Prepare(ctx context.Context, p store.Partition) error {
 func (h backupHost) Commit(ctx context.Context, p store.Partition, step backup.Step, size, durability int) (rows, copies int, err error) {
 	local := newLocalWrite(p, store.Write{}, size)
 	local.restore = &step
-	if err := h.submit(ctx, local); err != nil {
+	if err := h.applier.submit(ctx, local); err != nil {
 		return 0, 0, err
 	}
 	<-local.done
 	if local.err != nil || len(local.delta.rows) == 0 {
 		return 0, 0, local.err
 	}
-	receipt, err := h.waitCopies(ctx, store.Receipt{Copies: 1}, local.delivery, durability)
+	receipt, err := h.replicator.waitCopies(ctx, store.Receipt{Copies: 1}, local.delivery, durability)
 	return len(local.delta.rows), receipt.Copies, err
 }
 

@@ -10,11 +10,13 @@ import (
 )
 
 // waitsForAll reports whether a write must reach all reachable owners and caches before it returns.
-func (s *Store) waitsForAll(w store.Write) bool {
+func (wp *writePath) waitsForAll(w store.Write) bool {
 	if w.Wait != 0 {
 		return w.Wait == store.WaitAll
 	}
-	return slices.ContainsFunc(w.Mutations, func(m store.Mutation) bool { return s.cfg.Defaults(m.Key.Family).Sync.Selects(m) })
+	return slices.ContainsFunc(w.Mutations, func(m store.Mutation) bool {
+		return wp.cfg.Defaults(m.Key.Family).Sync.Selects(m)
+	})
 }
 
 // writeToAll makes a write with the durability All, and judges the result by the durability that ctx asks for.

@@ -30,11 +30,13 @@ type flushRequest struct {
 	After  wire.PartitionDemand `cbor:"2,keyasint"`
 }
 
-func (s *Store) handleFlushAfter(ctx context.Context, from p2p.NodeID, request flushRequest) (none struct{}, err error) {
-	if err := s.awaitDemands(ctx, []wire.PartitionDemand{request.After}); err != nil {
+func (wp *writePath) handleFlushAfter(
+	ctx context.Context, from p2p.NodeID, request flushRequest,
+) (none struct{}, err error) {
+	if err := wp.reads.awaitDemands(ctx, []wire.PartitionDemand{request.After}); err != nil {
 		return none, err
 	}
-	if _, err := s.publisher.HandleFlush(ctx, from, request.Groups); err != nil {
+	if _, err := wp.stream.publisher.HandleFlush(ctx, from, request.Groups); err != nil {
 		return none, err
 	}
 	return none, ctx.Err() // a lease may outlast the deadline, which began before the write arrived
@@ -42,29 +44,33 @@ func (s *Store) handleFlushAfter(ctx context.Context, from p2p.NodeID, request f
 
 // waitCopiesAndFlush is waitCopies for a write to all owners. It asks them to flush at the same time, which
 // saves a round trip. Unless all of them do, the receipt leaves the flush to afterWrite.
-func (s *Store) waitCopiesAndFlush(ctx context.Context, receipt store.Receipt, d *delivery, w store.Write) (store.Receipt, error) {
+func (wp *writePath) waitCopiesAndFlush(
+	ctx context.Context, receipt store.Receipt, d *delivery, w store.Write,
+) (store.Receipt, error) {
 	written := causal.NewVector()
 	written.AddRange(receipt.Dot.Replica, causal.Range{First: receipt.Dot.Seq, Last: receipt.Dot.Seq})
-	request := flushRequest{s.cachedGroups(w), wire.PartitionDemand{Partition: receipt.Partition, Demand: wire.Demand{Needs: written.Append(nil)}}}
-	place := s.placement.Load()
+	after := wire.PartitionDemand{Partition: receipt.Partition, Demand: wire.Demand{Needs: written.Append(nil)}}
+	request := flushRequest{wp.stream.cachedGroups(w), after}
+	place := wp.placement.Load()
 	owners := place.ring.Owners(receipt.Partition)
-	if len(request.Groups) == 0 || slices.ContainsFunc(owners, func(owner p2p.NodeID) bool { return !s.alive(owner) }) {
-		return s.waitCopies(ctx, receipt, d, store.All)
+	unreachable := func(owner p2p.NodeID) bool { return !wp.net.alive(owner) }
+	if len(request.Groups) == 0 || slices.ContainsFunc(owners, unreachable) {
+		return wp.replicator.waitCopies(ctx, receipt, d, store.All)
 	}
 	within, cancel := context.WithTimeout(ctx, stream.LeaseTime)
 	defer cancel()
 	var flushes errgroup.Group
 	for _, owner := range owners {
 		flushes.Go(func() error {
-			if owner != s.cfg.Self {
-				return s.call(within, owner, protoFlushAfter, request, new(struct{}))
+			if owner != wp.cfg.Self {
+				return wp.net.call(within, owner, protoFlushAfter, request, new(struct{}))
 			}
-			_, err := s.handleFlushAfter(within, owner, request)
+			_, err := wp.handleFlushAfter(within, owner, request)
 			return err
 		})
 	}
-	receipt, err := s.waitCopies(ctx, receipt, d, store.All)
-	receipt.Flushed = flushes.Wait() == nil && s.placement.Load() == place // a new owner was not asked
+	receipt, err := wp.replicator.waitCopies(ctx, receipt, d, store.All)
+	receipt.Flushed = flushes.Wait() == nil && wp.placement.Load() == place // a new owner was not asked
 	return receipt, err
 }
 

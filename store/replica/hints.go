@@ -30,32 +30,34 @@ func (nw *network) anyOwner(p store.Partition) bool {
 //
 // A hint holder cannot wait for the session's writes on other nodes, so it refuses a write
 // that depends on them.
-func (s *Store) asHint(ctx context.Context, p store.Partition, w store.Write, size int, d wire.Demand, durability int, until time.Time) (store.Receipt, error) {
-	if s.hintBytes()+int64(size) > maxHints {
+func (wp *writePath) asHint(
+	ctx context.Context, p store.Partition, w store.Write, size int, d wire.Demand, durability int, until time.Time,
+) (store.Receipt, error) {
+	if wp.copies.hintBytes()+int64(size) > maxHints {
 		return store.Receipt{}, store.ErrUnavailable
 	}
 	needs, err := d.Vector()
 	if err != nil {
 		return store.Receipt{}, err
 	}
-	if err := s.awaitProof(ctx, p); err != nil {
+	if err := wp.awaitProof(ctx, p); err != nil {
 		return store.Receipt{}, err
 	}
 	local := newLocalWrite(p, w, size)
-	local.asHint, local.lacksSession, local.until = true, !s.hasSessionWrites(p, needs), until
-	if err := s.submit(ctx, local); err != nil {
+	local.asHint, local.lacksSession, local.until = true, !wp.reads.hasSessionWrites(p, needs), until
+	if err := wp.applier.submit(ctx, local); err != nil {
 		return store.Receipt{}, err
 	}
 	<-local.done
 	if local.err != nil && !errors.Is(local.err, store.ErrExists) {
 		return store.Receipt{}, local.err
 	}
-	s.metrics.hints.Inc()
+	wp.metrics.hints.Inc()
 	receipt := store.Receipt{Partition: p, Dot: local.delta.dot, Copies: 1}
 	if local.err != nil || len(local.delta.rows) == 0 {
 		return receipt, local.err
 	}
-	return s.waitCopies(ctx, receipt, local.delivery, durability)
+	return wp.replicator.waitCopies(ctx, receipt, local.delivery, durability)
 }
 
 // hintBytes returns the size of the hints stored here.

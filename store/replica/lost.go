@@ -69,24 +69,26 @@ func (ae *antiEntropy) CompleteCopies(ctx context.Context) (holders [][]p2p.Node
 // catch up with those copies, and serve. The caller must have checked that no member has a complete copy.
 //
 // first are writes to those partitions. No reader sees a partition without them.
-func (s *Store) StartEmpty(ctx context.Context, lost []store.Partition, first []store.Mutation) error {
+func (wp *writePath) StartEmpty(ctx context.Context, lost []store.Partition, first []store.Mutation) error {
 	from := map[store.Partition]*causal.Vector{}
 	for _, p := range lost {
 		from[p] = causal.NewVector()
 	}
-	return s.StartFrom(ctx, from, first)
+	return wp.StartFrom(ctx, from, first)
 }
 
 // StartFrom is like StartEmpty, for copies that have the staged rows of a backup with these vectors.
-func (s *Store) StartFrom(ctx context.Context, from map[store.Partition]*causal.Vector, first []store.Mutation) error {
-	if err := s.StageWrites(ctx, first); err != nil {
+func (wp *writePath) StartFrom(
+	ctx context.Context, from map[store.Partition]*causal.Vector, first []store.Mutation,
+) error {
+	if err := wp.StageWrites(ctx, first); err != nil {
 		return err
 	}
-	if err := s.do(ctx, &startWork{from: from, done: make(chan error, 1)}); err != nil {
+	if err := wp.applier.do(ctx, &startWork{from: from, done: make(chan error, 1)}); err != nil {
 		return err
 	}
 	for p := range from {
-		if err := s.finishSnapshot(ctx, p); err != nil {
+		if err := wp.antiEntropy.finishSnapshot(ctx, p); err != nil {
 			return err
 		}
 	}
@@ -94,14 +96,14 @@ func (s *Store) StartFrom(ctx context.Context, from map[store.Partition]*causal.
 }
 
 // StageWrites writes to this node's copies of lost partitions.
-func (s *Store) StageWrites(ctx context.Context, writes []store.Mutation) error {
+func (wp *writePath) StageWrites(ctx context.Context, writes []store.Mutation) error {
 	byPartition := map[store.Partition][]store.Mutation{}
 	for _, m := range writes {
-		byPartition[s.partitionOf(m.Key.Slot)] = append(byPartition[s.partitionOf(m.Key.Slot)], m)
+		byPartition[wp.partitionOf(m.Key.Slot)] = append(byPartition[wp.partitionOf(m.Key.Slot)], m)
 	}
 	for _, all := range byPartition {
 		for ms := range slices.Chunk(all, firstRowsPerWrite) {
-			if err := s.putHere(ctx, store.Write{Mutations: ms}); err != nil {
+			if err := wp.putHere(ctx, store.Write{Mutations: ms}); err != nil {
 				return err
 			}
 		}
@@ -113,10 +115,10 @@ func (s *Store) StageWrites(ctx context.Context, writes []store.Mutation) error 
 const firstRowsPerWrite = 128
 
 // putHere writes to this node's copy, as a hint. It waits for no other, since the owners will catch up with this one.
-func (s *Store) putHere(ctx context.Context, w store.Write) error {
-	p, size, err := s.admit(&w)
+func (wp *writePath) putHere(ctx context.Context, w store.Write) error {
+	p, size, err := wp.admit(&w)
 	if err == nil {
-		_, err = s.asHint(ctx, p, w, size, wire.Demand{}, 1, time.Time{})
+		_, err = wp.asHint(ctx, p, w, size, wire.Demand{}, 1, time.Time{})
 	}
 	if errors.Is(err, wire.ErrNotServing) { // this node has just started
 		return store.ErrUnavailable

@@ -33,29 +33,31 @@ type writeReply struct {
 	ExpiredAt int64           `cbor:"7,keyasint,omitempty"` // the coordinator's time, if the lease had ended
 }
 
-func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeRequest) (reply writeReply, err error) {
+func (wp *writePath) handleWrite(
+	ctx context.Context, from p2p.NodeID, request writeRequest,
+) (reply writeReply, err error) {
 	if len(request.ID) > store.MaxRequestID {
 		return writeReply{}, wire.ErrMalformed
 	}
-	defer func(began time.Time) { s.traceServed(ctx, "write", request.ID, from, began, err) }(time.Now())
-	p, size, err := s.checkWrite(request.Write)
+	defer func(began time.Time) { wp.net.traceServed(ctx, "write", request.ID, from, began, err) }(time.Now())
+	p, size, err := wp.checkWrite(request.Write)
 	if err != nil {
 		return writeReply{}, err
 	}
 	checks := make([]transact.Check, len(request.Checks))
 	for i, c := range request.Checks {
 		checks[i] = transact.Check{Read: store.Read{Kind: c.Kind, Range: c.Span.Range()}, Digest: c.Digest}
-		if c.Kind > store.ReadCount || s.partitionOf(c.Span.Slot) != p || c.Span.Limit < 1 {
+		if c.Kind > store.ReadCount || wp.partitionOf(c.Span.Slot) != p || c.Span.Limit < 1 {
 			return writeReply{}, wire.ErrMalformed
 		}
 	}
 	var until time.Time
 	if request.Until != 0 {
-		until = time.Now().Add(time.UnixMicro(request.Until).Sub(s.cfg.Now()))
+		until = time.Now().Add(time.UnixMicro(request.Until).Sub(wp.cfg.Now()))
 	}
-	receipt, err := s.writeHere(ctx, p, request.Write, checks, size, request.Demand, request.Durability, until)
+	receipt, err := wp.writeHere(ctx, p, request.Write, checks, size, request.Demand, request.Durability, until)
 	if errors.Is(err, errExpired) {
-		return writeReply{ExpiredAt: s.cfg.Now().UnixMicro()}, nil
+		return writeReply{ExpiredAt: wp.cfg.Now().UnixMicro()}, nil
 	}
 	reply = writeReply{
 		Partition: p, Dot: causal.AppendDot(nil, receipt.Dot), Copies: receipt.Copies, Flushed: receipt.Flushed,
@@ -67,7 +69,9 @@ func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeR
 	return reply, err
 }
 
-func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write, checks []transact.Check, d wire.Demand, durability int) (store.Receipt, error) {
+func (wp *writePath) writeRemote(
+	ctx context.Context, node p2p.NodeID, w store.Write, checks []transact.Check, d wire.Demand, durability int,
+) (store.Receipt, error) {
 	request := writeRequest{Write: w, Demand: d, Durability: durability, ID: store.RequestOf(ctx).Name()}
 	for _, c := range checks {
 		request.Checks = append(request.Checks, wire.Check{Kind: c.Kind, Span: wire.SpanOf(c.Range), Digest: c.Digest})
@@ -76,23 +80,25 @@ func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write,
 	return withLease(ctx, func(until time.Time, length time.Duration) (store.Receipt, error) {
 		if length > 0 {
 			until = cmp.Or(until, time.Now().Add(length))
-			request.Until = s.cfg.Now().Add(time.Until(until) + ahead).UnixMicro()
+			request.Until = wp.cfg.Now().Add(time.Until(until) + ahead).UnixMicro()
 		}
 		var reply writeReply
-		receipt, err := s.sendWrite(ctx, node, request, &reply)
+		receipt, err := wp.sendWrite(ctx, node, request, &reply)
 		if errors.Is(err, errExpired) {
-			ahead = max(time.UnixMicro(reply.ExpiredAt).Sub(s.cfg.Now()), 0)
+			ahead = max(time.UnixMicro(reply.ExpiredAt).Sub(wp.cfg.Now()), 0)
 		} else if errors.Is(err, store.ErrUncertain) && length > 0 {
-			sleep(s.ctx, time.Until(until)) // the client must not learn of the failure while the write can still happen
+			sleep(wp.ctx, time.Until(until)) // the client must not learn of the failure while the write can still happen
 		}
 		return receipt, err
 	})
 }
 
-func (s *Store) sendWrite(ctx context.Context, node p2p.NodeID, request writeRequest, reply *writeReply) (store.Receipt, error) {
+func (wp *writePath) sendWrite(
+	ctx context.Context, node p2p.NodeID, request writeRequest, reply *writeReply,
+) (store.Receipt, error) {
 	ctx, cancel := context.WithTimeout(ctx, writeAttempt)
 	defer cancel()
-	if err := s.call(ctx, node, protoWrite, request, reply); err != nil {
+	if err := wp.net.call(ctx, node, protoWrite, request, reply); err != nil {
 		unsent := errors.Is(err, p2p.ErrUnreachable) && !errors.Is(err, p2p.ErrLost) // also if connecting took too long
 		if !unsent && (interrupted(err) || errors.Is(err, context.DeadlineExceeded)) {
 			// No other owner may be tried: the row could get two births, and a removal

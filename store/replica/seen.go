@@ -29,16 +29,16 @@ type seenReply struct {
 	Highest    []uint64          `cbor:"3,keyasint,omitempty"`
 }
 
-func (s *Store) handleSeen(ctx context.Context, from p2p.NodeID, request seenRequest) (seenReply, error) {
-	s.witnessed.take(from) // it is about to write again
+func (wp *writePath) handleSeen(ctx context.Context, from p2p.NodeID, request seenRequest) (seenReply, error) {
+	wp.witnessed.take(from) // it is about to write again
 	if !sleep(ctx, seenDelay) {
 		return seenReply{}, ctx.Err()
 	}
-	if err := s.do(ctx, barrier(make(chan error, 1))); err != nil {
+	if err := wp.applier.do(ctx, barrier(make(chan error, 1))); err != nil {
 		return seenReply{}, err
 	}
-	reply := seenReply{Ring: s.placement.Load().ring.Digest()}
-	for i, p := range s.partitions {
+	reply := seenReply{Ring: wp.placement.Load().ring.Digest()}
+	for i, p := range wp.partitions {
 		p.mu.Lock()
 		most := p.vector.Max(request.Replica)
 		p.mu.Unlock()

@@ -12,18 +12,18 @@ import (
 
 // Stage adds rows of a backup of this cluster to this node's copies of lost partitions, for StartFrom. It can be
 // repeated. The kept rows are as the backup has them, and keep their dots. The changed ones become new writes.
-func (s *Store) Stage(ctx context.Context, kept, changed []store.Entry) error {
+func (wp *writePath) Stage(ctx context.Context, kept, changed []store.Entry) error {
 	for len(kept) > 0 {
 		w := &stageWork{done: make(chan error, 1)}
 		for ; len(kept) > 0 && w.bytes < maxPage; kept = kept[1:] {
 			w.rows = append(w.rows, kept[0])
 			w.bytes += int64(len(kept[0].Key.Sort) + len(kept[0].Row.Append(nil)) + wire.RowOverhead)
 		}
-		if err := s.do(ctx, w); err != nil {
+		if err := wp.applier.do(ctx, w); err != nil {
 			return err
 		}
 	}
-	_, _, err := backup.Restore(ctx, stageHost{backupHost{s}}, changed)
+	_, _, err := backup.Restore(ctx, stageHost{backupHost{wp}}, changed)
 	if errors.Is(err, wire.ErrNotServing) { // this node has just started
 		return store.ErrUnavailable
 	}
@@ -81,7 +81,7 @@ func (h stageHost) Prepare(ctx context.Context, p store.Partition) error {
 func (h stageHost) Commit(ctx context.Context, p store.Partition, step backup.Step, size, _ int) (int, int, error) {
 	local := newLocalWrite(p, store.Write{}, size)
 	local.restore, local.asHint = &step, true
-	if err := h.submit(ctx, local); err != nil {
+	if err := h.applier.submit(ctx, local); err != nil {
 		return 0, 0, err
 	}
 	<-local.done

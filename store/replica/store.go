@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -123,10 +122,7 @@ type Store struct {
 	*applier
 	*antiEntropy
 	*readPath
-
-	lastStop      orderlyStop
-	awaitingProof atomic.Bool // its witness is reachable, and has not answered yet
-	witnessed     witnessed
+	*writePath
 
 	*changeLog
 	membership *membership.Manager
@@ -140,7 +136,7 @@ func Open(cfg Config) (*Store, error) {
 	if err := s.applier.loadIdentity(); err != nil {
 		return nil, err
 	}
-	if err := s.loadStop(); err != nil {
+	if err := s.writePath.loadStop(); err != nil {
 		return nil, err
 	}
 	if err := s.localCopies.reindex(); err != nil {
@@ -184,7 +180,7 @@ func (s *Store) start() {
 	s.done.Go(func() { s.network.runWatch(s.replicator.outbox.recheck) })
 	s.done.Go(s.antiEntropy.runSync)
 	s.done.Go(s.runMembership)
-	s.done.Go(s.runProof)
+	s.done.Go(s.writePath.runProof)
 	s.done.Go(s.antiEntropy.runMaintenance)
 	s.done.Go(s.localCopies.runHeartbeat)
 	s.done.Go(s.changeStream.runWatermarks)
@@ -205,6 +201,10 @@ func newStore(cfg Config) *Store {
 	s.readPath = &readPath{
 		base: b, copies: s.localCopies, net: s.network, replicator: s.replicator, stream: s.changeStream,
 		antiEntropy: s.antiEntropy, vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
+	}
+	s.writePath = &writePath{
+		base: b, copies: s.localCopies, net: s.network, replicator: s.replicator, stream: s.changeStream,
+		applier: s.applier, antiEntropy: s.antiEntropy, reads: s.readPath,
 	}
 	s.changeStream.await = s.readPath.awaitDemands
 	return s
@@ -263,7 +263,7 @@ func (c *Config) setDefaults() {
 func (s *Store) Close() error {
 	s.cancel()
 	s.done.Wait()
-	s.recordStop()
+	s.writePath.recordStop()
 	return errors.Join(
 		s.changeStream.subscriber.Close(), s.changeStream.publisher.Close(),
 		s.network.links.Close(), s.membership.Close(),
@@ -288,9 +288,9 @@ func (s *Store) register() {
 	handle(nw, protoFetch, s.antiEntropy.handleFetch)
 	handle(nw, protoSnapshot, s.antiEntropy.handleSnapshot)
 	handle(nw, protoProgress, s.antiEntropy.handleProgress)
-	handle(nw, protoSeen, s.handleSeen)
-	handle(nw, protoStopped, s.handleStopped)
-	handle(nw, protoStarted, s.handleStarted)
+	handle(nw, protoSeen, s.writePath.handleSeen)
+	handle(nw, protoStopped, s.writePath.handleStopped)
+	handle(nw, protoStarted, s.writePath.handleStarted)
 	handle(nw, protoCompare, s.antiEntropy.handleCompare)
 	handle(nw, protoRead, unlessDraining(nw, s.readPath.handleRead))
 	handle(nw, protoLookup, unlessDraining(nw, s.readPath.handleLookup))
@@ -299,10 +299,10 @@ func (s *Store) register() {
 	handle(nw, protoWatermark, s.changeStream.handleWatermark)
 	handle(nw, protoDeliver, s.changeStream.subscriber.HandleDeliver)
 	handle(nw, protoFlush, s.changeStream.publisher.HandleFlush)
-	handle(nw, protoFlushAfter, s.handleFlushAfter)
-	handle(nw, protoWrite, unlessDraining(nw, s.handleWrite))
-	handle(nw, protoWrites, unlessDraining(nw, s.handleWrites))
-	handle(nw, protoRestore, backupHost{s}.handleRestore)
+	handle(nw, protoFlushAfter, s.writePath.handleFlushAfter)
+	handle(nw, protoWrite, unlessDraining(nw, s.writePath.handleWrite))
+	handle(nw, protoWrites, unlessDraining(nw, s.writePath.handleWrites))
+	handle(nw, protoRestore, backupHost{s.writePath}.handleRestore)
 }
 
 // afterJoin refuses requests that need the ring before this node knows it.

@@ -51,24 +51,24 @@ func readStop(snapshot store.Snapshot, of causal.Replica) (orderlyStop, error) {
 }
 
 // loadStop reads the last orderly stop of the current incarnation.
-func (s *Store) loadStop() error {
-	err := s.engine.View(func(snapshot store.Snapshot) (err error) {
-		s.lastStop, err = readStop(snapshot, s.Replica())
+func (wp *writePath) loadStop() error {
+	err := wp.engine.View(func(snapshot store.Snapshot) (err error) {
+		wp.lastStop, err = readStop(snapshot, wp.applier.Replica())
 		return err
 	})
-	s.awaitingProof.Store(s.lastStop.witness != "")
+	wp.awaitingProof.Store(wp.lastStop.witness != "")
 	return wrapped("reading identity", err)
 }
 
 // recordStop lets the next start keep the incarnation. The applier must have ended. A failure costs only a new one.
-func (s *Store) recordStop() {
-	id, place := s.identity.now(), s.placement.Load()
-	if !id.proven || place == nil || !place.members[s.cfg.Self] {
+func (wp *writePath) recordStop() {
+	id, place := wp.applier.identity.now(), wp.placement.Load()
+	if !id.proven || place == nil || !place.members[wp.cfg.Self] {
 		return
 	}
 	members := place.ring.View().Members()
 	i := slices.IndexFunc(members, func(m ring.Member) bool {
-		return m.Node != s.cfg.Self && m.State == ring.Active && s.alive(m.Node)
+		return m.Node != wp.cfg.Self && m.State == ring.Active && wp.net.alive(m.Node)
 	})
 	if i < 0 {
 		return
@@ -76,42 +76,42 @@ func (s *Store) recordStop() {
 	ctx, cancel := context.WithTimeout(context.Background(), witnessWait)
 	defer cancel()
 	stop := orderlyStop{nonce{id.replica, rand.Uint64()}, members[i].Node}
-	err := s.call(ctx, stop.witness, protoStopped, stop.nonce, new(struct{}))
+	err := wp.net.call(ctx, stop.witness, protoStopped, stop.nonce, new(struct{}))
 	if err == nil {
 		b := store.Batch{Essential: true}
 		b.Put(metaKey(metaStop), stop.encode())
-		err = s.engine.Commit(ctx, &b)
+		err = wp.engine.Commit(ctx, &b)
 	}
 	if err != nil {
-		s.log.Debug("the next start needs a new incarnation", "error", err)
+		wp.log.Debug("the next start needs a new incarnation", "error", err)
 	}
 }
 
 // runProof asks the witness of the last stop. Until it has confirmed, the next write starts a new incarnation.
-func (s *Store) runProof() {
-	defer s.awaitingProof.Store(false)
-	stop := s.lastStop
+func (wp *writePath) runProof() {
+	defer wp.awaitingProof.Store(false)
+	stop := wp.lastStop
 	if stop.witness == "" {
 		return
 	}
 	select {
-	case <-s.known:
-	case <-s.ctx.Done():
+	case <-wp.known:
+	case <-wp.ctx.Done():
 		return
 	}
-	for !s.identity.now().proven {
-		ctx, cancel := context.WithTimeout(s.ctx, digestTimeout)
+	for !wp.applier.identity.now().proven {
+		ctx, cancel := context.WithTimeout(wp.ctx, digestTimeout)
 		var confirmed bool
-		err := s.call(ctx, stop.witness, protoStarted, stop.nonce, &confirmed)
+		err := wp.net.call(ctx, stop.witness, protoStarted, stop.nonce, &confirmed)
 		cancel()
 		if confirmed {
-			s.identity.prove(stop.Replica)
+			wp.applier.identity.prove(stop.Replica)
 		}
-		if err == nil || time.Since(s.started) > silenceTimeout {
+		if err == nil || time.Since(wp.started) > silenceTimeout {
 			return
 		}
-		s.awaitingProof.Store(s.alive(stop.witness))
-		if !sleep(s.ctx, proofRetry) {
+		wp.awaitingProof.Store(wp.net.alive(stop.witness))
+		if !sleep(wp.ctx, proofRetry) {
 			return
 		}
 	}
@@ -119,10 +119,10 @@ func (s *Store) runProof() {
 
 // awaitProof delays a write while the witness is reachable and has not answered. If another owner is reachable, it
 // returns wire.ErrNotServing, so that the other owner coordinates the write.
-func (s *Store) awaitProof(ctx context.Context, p store.Partition) error {
+func (wp *writePath) awaitProof(ctx context.Context, p store.Partition) error {
 	deadline := time.Now().Add(proofWait)
-	for !s.identity.now().proven && s.awaitingProof.Load() && time.Now().Before(deadline) {
-		if slices.ContainsFunc(s.placement.Load().sets[p].owners, s.alive) {
+	for !wp.applier.identity.now().proven && wp.awaitingProof.Load() && time.Now().Before(deadline) {
+		if slices.ContainsFunc(wp.placement.Load().sets[p].owners, wp.net.alive) {
 			return wire.ErrNotServing
 		}
 		if !sleep(ctx, 10*time.Millisecond) {
@@ -155,15 +155,15 @@ func (w *witnessed) take(of p2p.NodeID) (n nonce, ok bool) {
 	return n, ok
 }
 
-func (s *Store) handleStopped(_ context.Context, from p2p.NodeID, n nonce) (struct{}, error) {
-	if !s.placement.Load().members[from] {
+func (wp *writePath) handleStopped(_ context.Context, from p2p.NodeID, n nonce) (struct{}, error) {
+	if !wp.placement.Load().members[from] {
 		return struct{}{}, wire.ErrNotServing
 	}
-	s.witnessed.keep(from, n)
+	wp.witnessed.keep(from, n)
 	return struct{}{}, nil
 }
 
-func (s *Store) handleStarted(_ context.Context, from p2p.NodeID, n nonce) (confirmed bool, _ error) {
-	kept, ok := s.witnessed.take(from)
+func (wp *writePath) handleStarted(_ context.Context, from p2p.NodeID, n nonce) (confirmed bool, _ error) {
+	kept, ok := wp.witnessed.take(from)
 	return ok && kept == n, nil
 }

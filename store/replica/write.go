@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"grapevine/crdt/causal"
@@ -13,6 +14,23 @@ import (
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/transact"
 )
+
+// writePath takes the writes of clients and restores to their coordinator, and coordinates those that arrive here. It
+// holds them back after a start until the witness of the last stop has answered.
+type writePath struct {
+	*base
+	copies      *localCopies
+	net         *network
+	replicator  *replicator
+	stream      *changeStream
+	applier     *applier
+	antiEntropy *antiEntropy
+	reads       *readPath
+
+	lastStop      orderlyStop
+	awaitingProof atomic.Bool // its witness is reachable, and has not answered yet
+	witnessed     witnessed
+}
 
 // How long a write waits for copies other than the coordinator's. Copies that are missing after
 // that are still delivered. The default is short, so that the client need not wait for the failure
@@ -27,25 +45,27 @@ const (
 const defaultCopies = 2
 
 // Write implements store.Rows.
-func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
-	if s.placement.Load() == nil {
+func (wp *writePath) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
+	if wp.placement.Load() == nil {
 		return store.Receipt{}, store.ErrUnavailable
 	}
-	p, size, err := s.admit(&w)
+	p, size, err := wp.admit(&w)
 	if err != nil {
 		return store.Receipt{}, err
 	}
 	t, slot := transact.Of(ctx), w.Mutations[0].Key.Slot
 	w.Serial = w.Serial || t.Serial(slot)
 	return t.Commit(slot, func(checks []transact.Check) (store.Receipt, error) {
-		if s.waitsForAll(w) {
-			return writeToAll(ctx, func(ctx context.Context) (store.Receipt, error) { return s.write(ctx, p, w, checks, size) })
+		if wp.waitsForAll(w) {
+			return writeToAll(ctx, func(ctx context.Context) (store.Receipt, error) { return wp.write(ctx, p, w, checks, size) })
 		}
-		return s.write(ctx, p, w, checks, size)
+		return wp.write(ctx, p, w, checks, size)
 	})
 }
 
-func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int) (store.Receipt, error) {
+func (wp *writePath) write(
+	ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int,
+) (store.Receipt, error) {
 	request := store.RequestOf(ctx)
 	d := wire.DemandOf(ctx, p)
 	durability := store.Default
@@ -55,63 +75,73 @@ func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, che
 	var order []p2p.NodeID
 	conditional := len(checks) > 0 || slices.ContainsFunc(w.Mutations, func(m store.Mutation) bool { return m.If != store.Always })
 	if d.Coordinator = !w.Independent || w.Serial || conditional; d.Coordinator {
-		order = s.coordinatorOrder(p, w.Serial)
+		order = wp.net.coordinatorOrder(p, w.Serial)
 	}
 	var receipt store.Receipt
 	err := errNoOwnerReachable
-	if s.anyOwner(p) {
+	if wp.net.anyOwner(p) {
 		receipt, err = job[store.Receipt]{
-			net: s.network, op: OpWrite, partition: p, order: order,
+			net: wp.net, op: OpWrite, partition: p, order: order,
 			agreed:      d.Coordinator,
-			preferLocal: !d.Coordinator && (request == nil || s.Current(ctx, w.Mutations[0].Key.Slot) && s.cfg.Router.WritesHere()),
+			preferLocal: !d.Coordinator && (request == nil || wp.prefersSelf(ctx, w.Mutations[0].Key.Slot)),
 			untimed:     durability != store.Default, // the time until there are enough copies says little about the coordinator
 			local: func(ctx context.Context) (store.Receipt, error) {
 				return withLease(ctx, func(until time.Time, _ time.Duration) (store.Receipt, error) {
-					return s.writeHere(ctx, p, w, checks, size, d, durability, until)
+					return wp.writeHere(ctx, p, w, checks, size, d, durability, until)
 				})
 			},
 			remote: func(ctx context.Context, node p2p.NodeID) (store.Receipt, error) {
-				return s.writeRemote(ctx, node, w, checks, d, durability)
+				return wp.writeRemote(ctx, node, w, checks, d, durability)
 			},
 		}.run(ctx)
 	}
 	// A hint holder does not have the rows to validate a transaction.
-	if errors.Is(err, errNoOwnerReachable) && len(checks) == 0 && !s.placement.Load().own[p] && !s.membership.Leaving() && !s.cfg.Edge {
+	if errors.Is(err, errNoOwnerReachable) && len(checks) == 0 && wp.takesHints(p) {
 		receipt, err = withLease(ctx, func(until time.Time, _ time.Duration) (store.Receipt, error) {
-			return s.asHint(ctx, p, w, size, d, durability, until)
+			return wp.asHint(ctx, p, w, size, d, durability, until)
 		})
 	}
 	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
 		request.Record(receipt)
 		request.Committed(receipt)
-		s.afterWrite(ctx, p, w, receipt)
+		wp.stream.afterWrite(ctx, p, w, receipt)
 	}
 	return receipt, err
 }
 
+// prefersSelf reports whether a client's independent write can stay on this node without ranking the owners.
+func (wp *writePath) prefersSelf(ctx context.Context, slot store.Slot) bool {
+	return wp.reads.Current(ctx, slot) && wp.cfg.Router.WritesHere()
+}
+
+// takesHints reports whether this node may keep a write for the owners of a partition.
+func (wp *writePath) takesHints(p store.Partition) bool {
+	return !wp.placement.Load().own[p] && !wp.net.membership.Leaving() && !wp.cfg.Edge
+}
+
 // admit is checkWrite for a write of this node's services, which Config.Admit may change.
-func (s *Store) admit(w *store.Write) (store.Partition, int, error) {
-	admitted, err := s.cfg.Admit(w.Mutations)
+func (wp *writePath) admit(w *store.Write) (store.Partition, int, error) {
+	admitted, err := wp.cfg.Admit(w.Mutations)
 	if err != nil {
 		return 0, 0, err
 	}
 	w.Mutations = admitted
-	return s.checkWrite(*w)
+	return wp.checkWrite(*w)
 }
 
 // checkWrite returns the partition and the approximate size of a write, or an error if it
 // is invalid. It sorts the fields.
-func (s *Store) checkWrite(w store.Write) (store.Partition, int, error) {
+func (wp *writePath) checkWrite(w store.Write) (store.Partition, int, error) {
 	if len(w.Mutations) == 0 {
 		return 0, 0, errors.New("replica: empty write")
 	}
-	p := s.partitionOf(w.Mutations[0].Key.Slot)
+	p := wp.partitionOf(w.Mutations[0].Key.Slot)
 	size := 0
 	if repeats(w.Mutations) {
 		return 0, 0, errors.New("replica: a write names a key twice")
 	}
 	for _, m := range w.Mutations {
-		if s.partitionOf(m.Key.Slot) != p {
+		if wp.partitionOf(m.Key.Slot) != p {
 			return 0, 0, errors.New("replica: a write spans partitions")
 		}
 		if m.Key.Family.IsIndex() {
@@ -153,29 +183,32 @@ func repeats(ms []store.Mutation) bool {
 }
 
 // writeHere coordinates a write, unless its lease ends first.
-func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int, d wire.Demand, durability int, until time.Time) (store.Receipt, error) {
-	if !s.placement.Load().own[p] {
+func (wp *writePath) writeHere(
+	ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int, d wire.Demand,
+	durability int, until time.Time,
+) (store.Receipt, error) {
+	if !wp.placement.Load().own[p] {
 		return store.Receipt{}, wire.ErrNotServing
 	}
 	// A row that this node has not received cannot be updated, and conditions on it would
 	// be evaluated wrongly, so wait as a read would.
-	if err := s.awaitDemand(ctx, p, wire.Demand{Needs: d.Needs}); err != nil {
+	if err := wp.reads.awaitDemand(ctx, p, wire.Demand{Needs: d.Needs}); err != nil {
 		return store.Receipt{}, err
 	}
 	if d.Coordinator {
-		if err := s.takeOver(ctx, p, w.Serial); err != nil {
+		if err := wp.reads.takeOver(ctx, p, w.Serial); err != nil {
 			return store.Receipt{}, err
 		}
 	}
-	if err := s.awaitProof(ctx, p); err != nil {
+	if err := wp.awaitProof(ctx, p); err != nil {
 		return store.Receipt{}, err
 	}
-	s.noteClient()
-	wanted := s.wantedCopies(durability)
-	local, err := s.commitHere(ctx, p, w, checks, size, wanted, until)
+	wp.applier.noteClient()
+	wanted := wp.replicator.wantedCopies(durability)
+	local, err := wp.commitHere(ctx, p, w, checks, size, wanted, until)
 	// The row may have been acknowledged by other owners, and still be on its way here.
-	if err == nil && errors.Is(local.err, store.ErrNotFound) && s.fetchQuorum(ctx, p, false) == nil {
-		local, err = s.commitHere(ctx, p, w, checks, size, wanted, until)
+	if err == nil && errors.Is(local.err, store.ErrNotFound) && wp.reads.fetchQuorum(ctx, p, false) == nil {
+		local, err = wp.commitHere(ctx, p, w, checks, size, wanted, until)
 	}
 	if err != nil {
 		return store.Receipt{}, err
@@ -188,11 +221,11 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 	if len(local.delta.rows) > 0 {
 		store.RequestOf(ctx).Committed(receipt)
 		if durability == store.All {
-			return s.waitCopiesAndFlush(ctx, receipt, local.delivery, w)
+			return wp.waitCopiesAndFlush(ctx, receipt, local.delivery, w)
 		}
-		return s.waitCopies(ctx, receipt, local.delivery, durability)
+		return wp.replicator.waitCopies(ctx, receipt, local.delivery, durability)
 	}
-	receipt.Copies = s.confirm(ctx, p, receipt.Dot, wanted)
+	receipt.Copies = wp.confirm(ctx, p, receipt.Dot, wanted)
 	if exists {
 		return receipt, store.ErrExists
 	}
@@ -201,12 +234,14 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 
 // commitHere hands a write to the applier, and waits for the result. Once queued, the write happens even
 // if its client gives up.
-func (s *Store) commitHere(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size, copies int, until time.Time) (*localWrite, error) {
+func (wp *writePath) commitHere(
+	ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size, copies int, until time.Time,
+) (*localWrite, error) {
 	local := newLocalWrite(p, w, size)
 	if local.checks, local.until = checks, until; copies <= 2 {
 		local.urgency = onePeer
 	}
-	if err := s.submit(ctx, local); err != nil {
+	if err := wp.applier.submit(ctx, local); err != nil {
 		return nil, err
 	}
 	<-local.done
@@ -216,17 +251,17 @@ func (s *Store) commitHere(ctx context.Context, p store.Partition, w store.Write
 // confirm returns the number of copies, up to wanted, for a write that changed nothing:
 // how many owners have the dot or, if the row is absent, everything that this node has
 // seen.
-func (s *Store) confirm(ctx context.Context, p store.Partition, dot causal.Dot, wanted int) int {
-	mine := s.partitions[p].snapshot()
+func (wp *writePath) confirm(ctx context.Context, p store.Partition, dot causal.Dot, wanted int) int {
+	mine := wp.partitions[p].snapshot()
 	copies := 1
-	for _, peer := range s.placement.Load().sets[p].owners {
+	for _, peer := range wp.placement.Load().sets[p].owners {
 		if copies >= wanted {
 			break
 		}
-		if !s.alive(peer) {
+		if !wp.net.alive(peer) {
 			continue
 		}
-		theirs, err := s.exchangeVectors(ctx, peer, []store.Partition{p})
+		theirs, err := wp.antiEntropy.exchangeVectors(ctx, peer, []store.Partition{p})
 		if err == nil && (theirs.vectors[0].Contains(dot) || dot.IsZero() && theirs.vectors[0].Covers(mine)) {
 			copies++
 		}

@@ -34,12 +34,12 @@ type writeGroup struct {
 
 // WriteMany implements store.Rows. A write that its coordinator has certainly not applied is
 // repeated with Write, which tries the other owners and keeps hints.
-func (s *Store) WriteMany(ctx context.Context, ws []store.Write, urgent bool, done func(int, error)) {
+func (wp *writePath) WriteMany(ctx context.Context, ws []store.Write, urgent bool, done func(int, error)) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	for _, c := range s.groupWrites(ws) {
+	for _, c := range wp.groupWrites(ws) {
 		all.Go(func() {
-			applied, err := s.writeAt(ctx, c, urgent)
+			applied, err := wp.writeAt(ctx, c, urgent)
 			singles, _ := groupWithLimit(ctx, singleWriters)
 			for i, w := range c.writes {
 				if err != nil || applied != nil && applied[i] {
@@ -48,7 +48,7 @@ func (s *Store) WriteMany(ctx context.Context, ws []store.Write, urgent bool, do
 				}
 				singles.Go(func() error {
 					w.Independent, w.Wait = true, store.WaitCopies
-					_, err := s.Write(ctx, w)
+					_, err := wp.Write(ctx, w)
 					done(c.places[i], err)
 					return nil
 				})
@@ -59,11 +59,11 @@ func (s *Store) WriteMany(ctx context.Context, ws []store.Write, urgent bool, do
 }
 
 // groupWrites divides writes among their coordinators.
-func (s *Store) groupWrites(ws []store.Write) (all []*writeGroup) {
-	coordinator, open := s.coordinators(), map[p2p.NodeID]*writeGroup{}
+func (wp *writePath) groupWrites(ws []store.Write) (all []*writeGroup) {
+	coordinator, open := wp.coordinators(), map[p2p.NodeID]*writeGroup{}
 	for i, w := range ws {
 		var node p2p.NodeID
-		p, size, err := s.admit(&w)
+		p, size, err := wp.admit(&w)
 		if err == nil && !w.Serial {
 			node = coordinator(p)
 		}
@@ -81,39 +81,39 @@ func (s *Store) groupWrites(ws []store.Write) (all []*writeGroup) {
 // else the first healthy owner that follows it in id order, else "". As a result, a few peers get
 // all writes, each node prefers different ones, and a removal goes to the owner that coordinated
 // the put.
-func (s *Store) coordinators() func(store.Partition) p2p.NodeID {
-	place, now := s.placement.Load(), time.Now()
+func (wp *writePath) coordinators() func(store.Partition) p2p.NodeID {
+	place, now := wp.placement.Load(), time.Now()
 	if place == nil {
 		return func(store.Partition) p2p.NodeID { return "" }
 	}
 	order := slices.DeleteFunc(slices.Clone(place.owners), func(node p2p.NodeID) bool {
-		return !s.alive(node) || s.senders.failedLately(node, now) || s.cfg.Router.Ejected(OpWrite, node)
+		return !wp.net.alive(node) || wp.replicator.senders.failedLately(node, now) || wp.cfg.Router.Ejected(OpWrite, node)
 	})
 	return func(p store.Partition) p2p.NodeID {
-		if s.serves(p) {
-			return s.cfg.Self
+		if wp.copies.serves(p) {
+			return wp.cfg.Self
 		}
-		return place.firstOwner(p, order, func(node p2p.NodeID) bool { return !s.refusals.recent(node, p, now) })
+		return place.firstOwner(p, order, func(node p2p.NodeID) bool { return !wp.net.refusals.recent(node, p, now) })
 	}
 }
 
 // writeAt sends the writes of a writeGroup to their coordinator, and reports which were applied;
 // nil means none. After an error, any of them may have been applied.
-func (s *Store) writeAt(ctx context.Context, c *writeGroup, urgent bool) (applied []bool, err error) {
+func (wp *writePath) writeAt(ctx context.Context, c *writeGroup, urgent bool) (applied []bool, err error) {
 	switch c.node {
 	case "":
 		return nil, nil
-	case s.cfg.Self:
-		return s.writeManyHere(ctx, c.writes, urgent), nil
+	case wp.cfg.Self:
+		return wp.writeManyHere(ctx, c.writes, urgent), nil
 	}
 	within, cancel := context.WithTimeout(ctx, writeAttempt)
 	defer cancel()
 	defer time.AfterFunc(detectionTime, func() {
-		if !s.alive(c.node) || s.senders.failedLately(c.node, time.Now()) {
+		if !wp.net.alive(c.node) || wp.replicator.senders.failedLately(c.node, time.Now()) {
 			cancel()
 		}
 	}).Stop()
-	err = s.call(within, c.node, protoWrites, encodeWrites(c.writes, urgent), &applied)
+	err = wp.net.call(within, c.node, protoWrites, encodeWrites(c.writes, urgent), &applied)
 	switch {
 	case err == nil && len(applied) == len(c.writes):
 		return applied, nil
@@ -121,22 +121,22 @@ func (s *Store) writeAt(ctx context.Context, c *writeGroup, urgent bool) (applie
 		return nil, ctx.Err()
 	case errors.Is(err, p2p.ErrTooLarge), retryable(err) && !interrupted(err):
 		for _, w := range c.writes {
-			s.refusals.note(c.node, s.partitionOf(w.Mutations[0].Key.Slot), time.Now())
+			wp.net.refusals.note(c.node, wp.partitionOf(w.Mutations[0].Key.Slot), time.Now())
 		}
 		return nil, nil
 	}
-	s.senders.failed(c.node, time.Now())
+	wp.replicator.senders.failed(c.node, time.Now())
 	return nil, store.ErrUncertain // as in writeRemote, no other owner may be tried
 }
 
 // writeManyHere coordinates writes, and reports which it has applied. It queues all before it waits
 // for the first, so that they share a commit and their messages.
-func (s *Store) writeManyHere(ctx context.Context, ws []store.Write, urgent bool) (applied []bool) {
+func (wp *writePath) writeManyHere(ctx context.Context, ws []store.Write, urgent bool) (applied []bool) {
 	queued := make([]*localWrite, len(ws))
-	unproven := !s.identity.now().proven && s.awaitingProof.Load() // see awaitProof
+	unproven := !wp.applier.identity.now().proven && wp.awaitingProof.Load() // see awaitProof
 	for i, w := range ws {
-		p, size, err := s.checkWrite(w)
-		if err != nil || !s.placement.Load().own[p] || !s.serves(p) || unproven {
+		p, size, err := wp.checkWrite(w)
+		if err != nil || !wp.placement.Load().own[p] || !wp.copies.serves(p) || unproven {
 			continue
 		}
 		if queued[i] = newLocalWrite(p, w, size); urgent {
@@ -145,9 +145,9 @@ func (s *Store) writeManyHere(ctx context.Context, ws []store.Write, urgent bool
 			queued[i].urgency = background
 		}
 	}
-	s.noteClient()
+	wp.applier.noteClient()
 	for i, local := range queued {
-		if local != nil && s.submit(ctx, local) != nil {
+		if local != nil && wp.applier.submit(ctx, local) != nil {
 			queued[i] = nil
 		}
 	}
@@ -161,7 +161,7 @@ func (s *Store) writeManyHere(ctx context.Context, ws []store.Write, urgent bool
 	applied = make([]bool, len(ws))
 	for i, local := range queued {
 		if applied[i] = local != nil && local.err == nil; applied[i] {
-			_, _ = s.waitCopies(ctx, store.Receipt{}, local.delivery, store.Default) // any number suffices
+			_, _ = wp.replicator.waitCopies(ctx, store.Receipt{}, local.delivery, store.Default) // any number suffices
 		}
 	}
 	return applied
@@ -212,10 +212,10 @@ func (r writesRequest) decode() (ws []store.Write, err error) {
 	return ws, nil
 }
 
-func (s *Store) handleWrites(ctx context.Context, _ p2p.NodeID, request writesRequest) ([]bool, error) {
+func (wp *writePath) handleWrites(ctx context.Context, _ p2p.NodeID, request writesRequest) ([]bool, error) {
 	ws, err := request.decode()
 	if err != nil {
 		return nil, err
 	}
-	return s.writeManyHere(ctx, ws, request.Urgent), nil
+	return wp.writeManyHere(ctx, ws, request.Urgent), nil
 }
