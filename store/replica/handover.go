@@ -11,7 +11,7 @@ import (
 // PeerIsPrepared implements membership.Node.
 func (h memberHost) PeerIsPrepared(peer p2p.NodeID, ps []store.Partition) bool {
 	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
-		answer, err := h.askVectors(h.ctx, peer, vecsRequest{Partitions: chunk, Prepared: true})
+		answer, err := h.antiEntropy.askVectors(h.ctx, peer, vecsRequest{Partitions: chunk, Prepared: true})
 		lags := func(p store.Partition) bool { return !answer.keeps(p) }
 		if err != nil || answer.reply.Unprepared || slices.ContainsFunc(chunk, lags) {
 			return false
@@ -31,6 +31,6 @@ func (h memberHost) HandedOver() bool {
 			held = append(held, store.Partition(i))
 		}
 	}
-	proofs, err := h.proofs(held)
+	proofs, err := h.antiEntropy.proofs(held)
 	return err == nil && len(proofs) == len(held)
 }

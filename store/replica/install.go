@@ -8,9 +8,9 @@ import (
 )
 
 // loadView installs the ring view of the last run, or founds the cluster.
-func (s *Store) loadView() error {
+func (rm *ringMember) loadView() error {
 	var encoded []byte
-	err := s.engine.View(func(snapshot store.Snapshot) (err error) {
+	err := rm.engine.View(func(snapshot store.Snapshot) (err error) {
 		encoded, _, err = snapshot.Get(metaKey(metaView))
 		return err
 	})
@@ -20,45 +20,45 @@ func (s *Store) loadView() error {
 	if encoded != nil {
 		v, _, err := ring.ConsumeView(encoded)
 		if err == nil {
-			err = s.cfg.Cluster.Bind(v.Cluster().ID)
+			err = rm.cfg.Cluster.Bind(v.Cluster().ID)
 		}
 		if err != nil {
 			return fmt.Errorf("ring view: %w", err)
 		}
-		return s.install(v)
+		return rm.install(v)
 	}
-	if s.cfg.Found == nil {
+	if rm.cfg.Found == nil {
 		return nil
 	}
-	return s.Found(*s.cfg.Found)
+	return rm.Found(*rm.cfg.Found)
 }
 
 // install makes a durable view the current one. Calls do not overlap.
-func (s *Store) install(v *ring.View) error {
-	next := newPlacement(ring.New(v), s.cfg.Self)
-	previous := s.placement.Load()
+func (rm *ringMember) install(v *ring.View) error {
+	next := newPlacement(ring.New(v), rm.cfg.Self)
+	previous := rm.placement.Load()
 	if previous == nil {
-		if err := s.loadPartitions(next); err != nil {
+		if err := rm.applier.loadPartitions(next); err != nil {
 			return err
 		}
 	} else {
-		s.forgetDisks(previous.ring.View(), v)
-		s.resetNewCopies(previous, next)
+		rm.forgetDisks(previous.ring.View(), v)
+		rm.resetNewCopies(previous, next)
 	}
-	s.placement.Store(next)
-	s.noteTopologyChange()
-	s.outbox.recheck()
-	s.ringChanged.raise()
+	rm.placement.Store(next)
+	rm.net.noteTopologyChange()
+	rm.replicator.outbox.recheck()
+	rm.ringChanged.raise()
 	if previous == nil {
-		close(s.known)
+		close(rm.known)
 	}
-	s.antiEntropy.kicks.all()
+	rm.antiEntropy.kicks.all()
 	return nil
 }
 
 // resetNewCopies stops reads from partitions that this node did not store until now.
-func (s *Store) resetNewCopies(previous, next *placement) {
-	for i, p := range s.partitions {
+func (rm *ringMember) resetNewCopies(previous, next *placement) {
+	for i, p := range rm.partitions {
 		if next.hold[i] && !previous.hold[i] {
 			p.fallBehind()
 			p.assigned.Add(1)
@@ -67,13 +67,13 @@ func (s *Store) resetNewCopies(previous, next *placement) {
 }
 
 // forgetDisks discards the recorded state of members that have left or have a new disk.
-func (s *Store) forgetDisks(previous, next *ring.View) {
+func (rm *ringMember) forgetDisks(previous, next *ring.View) {
 	for _, m := range next.Members() {
 		old, known := previous.Member(m.Node)
 		if m == old || m.State != ring.Gone && (!known || old.Replica == m.Replica && old.State != ring.Gone) {
 			continue
 		}
-		for _, p := range s.partitions {
+		for _, p := range rm.partitions {
 			p.forget(m.Node)
 		}
 	}

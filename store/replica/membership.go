@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/replica/internal/membership"
@@ -19,36 +20,61 @@ var (
 	ErrUnknownMember = membership.ErrUnknownMember
 )
 
+// ringMember is this node as a member of the ring. Its manager decides on the views; it installs them in the other
+// parts, and tells the manager how far the data has moved.
+type ringMember struct {
+	*base
+	copies      *localCopies
+	net         *network
+	replicator  *replicator
+	applier     *applier
+	antiEntropy *antiEntropy
+
+	manager *membership.Manager
+}
+
+// openManager opens the manager, which may install a view at once.
+func (rm *ringMember) openManager() (err error) {
+	cfg := &rm.cfg
+	rm.manager, err = membership.Open(rm.ctx, membership.Config{
+		Self: cfg.Self, Node: memberHost{rm}, Cluster: cfg.Cluster, Attachments: cfg.Attachments,
+		Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge, Finalized: cfg.Finalized,
+		Transport: rm.net.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members,
+		Malformed: rm.net.malformed, Log: cfg.Log,
+	})
+	return err
+}
+
 // Found founds a cluster with this node as its only member. It fails if the node is in one.
-func (s *Store) Found(cluster ring.Cluster) error { return s.membership.Found(cluster) }
+func (rm *ringMember) Found(cluster ring.Cluster) error { return rm.manager.Found(cluster) }
 
 // Active reports whether this node is an active member that has caught up, or an edge node
 // that knows the ring.
-func (s *Store) Active() bool { return s.membership.Active() }
+func (rm *ringMember) Active() bool { return rm.manager.Active() }
 
 // Leave starts to hand this node's data over to others, or returns ErrLastMember.
-func (s *Store) Leave() error { return s.membership.Leave() }
+func (rm *ringMember) Leave() error { return rm.manager.Leave() }
 
 // Stay cancels Leave, or returns ErrGone.
-func (s *Store) Stay(ctx context.Context) error { return s.membership.Stay(ctx) }
+func (rm *ringMember) Stay(ctx context.Context) error { return rm.manager.Stay(ctx) }
 
 // Left returns a channel that is closed when this node has left and the process may end.
-func (s *Store) Left() <-chan struct{} { return s.membership.Left() }
+func (rm *ringMember) Left() <-chan struct{} { return rm.manager.Left() }
 
 // Forget removes a dead member from the ring, or returns ErrUnknownMember or ErrAlive.
-func (s *Store) Forget(id p2p.NodeID) error { return s.membership.Forget(id) }
+func (rm *ringMember) Forget(id p2p.NodeID) error { return rm.manager.Forget(id) }
 
 // Replace has others make up the copies of a dead member, or returns an error of Forget or ErrUpgrading.
-func (s *Store) Replace(id p2p.NodeID) error { return s.membership.Replace(id) }
+func (rm *ringMember) Replace(id p2p.NodeID) error { return rm.manager.Replace(id) }
 
 // SetCopies begins to change the number of copies, or returns ErrUpgrading.
-func (s *Store) SetCopies(n int) error { return s.membership.SetCopies(n) }
+func (rm *ringMember) SetCopies(n int) error { return rm.manager.SetCopies(n) }
 
 // Drain makes the store refuse the reads and writes of peers while other members can serve them.
-func (s *Store) Drain() { s.membership.Drain() }
+func (rm *ringMember) Drain() { rm.manager.Drain() }
 
 // RingView returns a copy of this node's ring view, or nil before it has joined.
-func (s *Store) RingView() *ring.View { return s.membership.View() }
+func (rm *ringMember) RingView() *ring.View { return rm.manager.View() }
 
 // unlessDraining refuses requests that another owner can serve.
 func unlessDraining[In, Out any](
@@ -62,15 +88,15 @@ func unlessDraining[In, Out any](
 	}
 }
 
-func (s *Store) runMembership() {
-	if !s.membership.LearnView() {
+func (rm *ringMember) runMembership() {
+	if !rm.manager.LearnView() {
 		return
 	}
-	caughtUp, stop := s.progress.subscribe()
+	caughtUp, stop := rm.antiEntropy.progress.subscribe()
 	defer stop()
-	changed, stopRing := s.ringChanged.subscribe()
+	changed, stopRing := rm.ringChanged.subscribe()
 	defer stopRing()
-	s.membership.Run(caughtUp, changed)
+	rm.manager.Run(caughtUp, changed)
 }
 
 // noticeRing starts an exchange of views if a peer's digest differs from this node's.
@@ -81,11 +107,12 @@ func (nw *network) noticeRing(peer p2p.NodeID, digest uint64) {
 }
 
 // memberHost implements membership.Node. The methods that query peers are in handover.go.
-type memberHost struct{ *Store }
+type memberHost struct{ *ringMember }
 
-func (h memberHost) Alive(node p2p.NodeID) bool { return h.alive(node) }
-func (h memberHost) CaughtUp() bool             { return h.allCaughtUp() }
-func (h memberHost) FinishWrites() error        { return h.do(h.ctx, barrier(make(chan error, 1))) }
+func (h memberHost) Alive(node p2p.NodeID) bool { return h.net.alive(node) }
+func (h memberHost) Replica() causal.Replica    { return h.applier.Replica() }
+func (h memberHost) CaughtUp() bool             { return h.copies.allCaughtUp() }
+func (h memberHost) FinishWrites() error        { return h.applier.do(h.ctx, barrier(make(chan error, 1))) }
 
 func (h memberHost) Install(v *ring.View) error { return h.installWith(v, store.Batch{}) }
 
@@ -101,14 +128,14 @@ func (h memberHost) InstallFirst(v *ring.View) error {
 }
 
 // installWith commits a view together with a batch, and installs it.
-func (s *Store) installWith(v *ring.View, b store.Batch) error {
-	if err := s.cfg.Cluster.Bind(v.Cluster().ID); err != nil {
+func (rm *ringMember) installWith(v *ring.View, b store.Batch) error {
+	if err := rm.cfg.Cluster.Bind(v.Cluster().ID); err != nil {
 		return err
 	}
 	b.Essential = true
 	b.Put(metaKey(metaView), v.Append(nil))
-	if err := s.engine.Commit(s.ctx, &b); err != nil {
+	if err := rm.engine.Commit(rm.ctx, &b); err != nil {
 		return fmt.Errorf("ring view: %w", err)
 	}
-	return s.install(v)
+	return rm.install(v)
 }

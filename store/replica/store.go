@@ -114,18 +114,18 @@ func (noAttachments) HandedOver(*ring.Ring, bool) bool { return true }
 // Store is a node's part of the replicated store. It implements store.Rows, store.Prefetcher,
 // store.Follower and store.ChangeLog, and is safe for concurrent use.
 type Store struct {
+	// Each part has its own state, and points only to those listed before it. Their exported methods are the API.
 	*base
+	*changeLog
 	*localCopies
 	*network
-	*replicator
+	replicator *replicator
 	*changeStream
 	*applier
 	*antiEntropy
 	*readPath
 	*writePath
-
-	*changeLog
-	membership *membership.Manager
+	*ringMember
 }
 
 // Open starts a Store on an engine. It registers its handlers with the transport and returns
@@ -152,19 +152,12 @@ func Open(cfg Config) (*Store, error) {
 	s.network.openLinks()
 	s.metrics = newMetrics(cfg.Metrics, s)
 	s.replicator.outbox = newOutbox(uint64(s.applier.clock.Now()))
-	var err error
-	s.membership, err = membership.Open(s.ctx, membership.Config{
-		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge,
-		Transport: s.network.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members,
-		Malformed: s.network.malformed, Log: cfg.Log,
-		Finalized: cfg.Finalized,
-	})
-	if err != nil {
+	if err := s.ringMember.openManager(); err != nil {
 		return nil, errors.Join(fmt.Errorf("replica: %w", err), s.network.links.Close(), s.changeStream.publisher.Close())
 	}
-	s.network.membership = s.membership
+	s.network.membership = s.ringMember.manager
 	s.register()
-	if err := s.loadView(); err != nil {
+	if err := s.ringMember.loadView(); err != nil {
 		_ = s.Close() // keep the first error
 		return nil, fmt.Errorf("replica: %w", err)
 	}
@@ -179,7 +172,7 @@ func (s *Store) start() {
 	s.done.Go(s.replicator.runPusher)
 	s.done.Go(func() { s.network.runWatch(s.replicator.outbox.recheck) })
 	s.done.Go(s.antiEntropy.runSync)
-	s.done.Go(s.runMembership)
+	s.done.Go(s.ringMember.runMembership)
 	s.done.Go(s.writePath.runProof)
 	s.done.Go(s.antiEntropy.runMaintenance)
 	s.done.Go(s.localCopies.runHeartbeat)
@@ -205,6 +198,10 @@ func newStore(cfg Config) *Store {
 	s.writePath = &writePath{
 		base: b, copies: s.localCopies, net: s.network, replicator: s.replicator, stream: s.changeStream,
 		applier: s.applier, antiEntropy: s.antiEntropy, reads: s.readPath,
+	}
+	s.ringMember = &ringMember{
+		base: b, copies: s.localCopies, net: s.network, replicator: s.replicator,
+		applier: s.applier, antiEntropy: s.antiEntropy,
 	}
 	s.changeStream.await = s.readPath.awaitDemands
 	return s
@@ -266,7 +263,7 @@ func (s *Store) Close() error {
 	s.writePath.recordStop()
 	return errors.Join(
 		s.changeStream.subscriber.Close(), s.changeStream.publisher.Close(),
-		s.network.links.Close(), s.membership.Close(),
+		s.network.links.Close(), s.ringMember.manager.Close(),
 	)
 }
 
@@ -279,7 +276,7 @@ func (b *base) Serving() <-chan struct{} { return b.known }
 
 func (s *Store) register() {
 	nw := s.network
-	nw.links.Handle(membership.Protocol, nw.guarded(s.membership.Handle))
+	nw.links.Handle(membership.Protocol, nw.guarded(s.ringMember.manager.Handle))
 	nw.links.Handle(protoBundle, nw.guarded(nw.afterJoin(s.applier.handleBundle)))
 	nw.links.Handle(protoPush, nw.guarded(nw.afterJoin(s.applier.handlePush)))
 	nw.links.Handle(protoHold, nw.guarded(nw.afterJoin(s.applier.handleHold)))
