@@ -105,16 +105,6 @@ func (ap *applier) submit(ctx context.Context, w work) error {
 	}
 }
 
-// spawn runs fn in a goroutine that Close waits for. It does nothing if the store is
-// closing.
-func (b *base) spawn(fn func()) {
-	b.submitting.RLock()
-	defer b.submitting.RUnlock()
-	if b.ctx.Err() == nil { // the applier still runs, so Close still waits for b.done
-		b.done.Go(fn)
-	}
-}
-
 // runApplier is the only writer of rows. While one commit is synced, the next group of
 // work accumulates: the slower the disk, the larger the groups.
 func (ap *applier) runApplier() {

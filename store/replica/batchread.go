@@ -77,14 +77,6 @@ func (rp *readPath) scans() batchRead[store.Range, []store.Entry] {
 	}
 }
 
-func (lc *localCopies) scanManyLocal(rs []store.Range) (found [][]store.Entry, err error) {
-	found = make([][]store.Entry, len(rs))
-	for i := 0; i < len(rs) && err == nil; i++ {
-		found[i], err = lc.scanLocal(rs[i])
-	}
-	return found, err
-}
-
 // scanManyAt scans ranges of one partition concurrently, since each may take several round trips.
 func (rp *readPath) scanManyAt(
 	ctx context.Context, p store.Partition, d wire.Demand, rs []store.Range,

@@ -126,25 +126,3 @@ func (w *completeWork) add(eb *engineBatch) error {
 	}
 	return nil
 }
-
-// allCaughtUp reports whether this node has caught up with every partition that it
-// stores, except the lost ones.
-func (lc *localCopies) allCaughtUp() bool {
-	place := lc.placement.Load()
-	for i, p := range lc.partitions {
-		if place.hold[i] && !p.ready() && !p.lost.Load() {
-			return false
-		}
-	}
-	return true
-}
-
-// Lags reports whether this node owns a partition but has not caught up with it.
-func (lc *localCopies) Lags(p store.Partition) bool {
-	lc.checkPause()
-	place := lc.placement.Load()
-	return place != nil && place.own[p] && !lc.partitions[p].ready()
-}
-
-// Generation returns a number that changes whenever this node's copy of a partition falls behind.
-func (lc *localCopies) Generation(p store.Partition) int { return lc.partitions[p].currentGeneration() }

@@ -60,16 +60,6 @@ func (wp *writePath) asHint(
 	return wp.replicator.waitCopies(ctx, receipt, local.delivery, durability)
 }
 
-// hintBytes returns the size of the hints stored here.
-func (lc *localCopies) hintBytes() (bytes int64) {
-	for i, p := range lc.partitions {
-		if !lc.stores(store.Partition(i)) {
-			bytes += p.record().hinted
-		}
-	}
-	return bytes
-}
-
 // holderState is the state of a request to hold a delivery.
 type holderState uint8
 

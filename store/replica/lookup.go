@@ -105,25 +105,3 @@ func (l lookup) queries() (ks []store.Key, rs []store.Range, err error) {
 	}
 	return ks, rs, nil
 }
-
-// encodedRows returns rows as they are stored.
-func (lc *localCopies) encodedRows(ks []store.Key) (rows []byte, err error) {
-	room := make([]byte, 0, 64)
-	err = lc.engine.View(func(snapshot store.Snapshot) error {
-		for _, k := range ks {
-			row, stored, err := snapshot.Get(append(dataPrefix(room, k.Slot, k.Family), k.Sort...))
-			switch {
-			case err != nil:
-				return err
-			case len(rows)+len(row) > wire.MaxFound:
-				return wire.ErrTooMuch
-			case stored:
-				rows = append(rows, row...)
-			default:
-				rows = crdt.Row{}.Append(rows)
-			}
-		}
-		return nil
-	})
-	return rows, err
-}

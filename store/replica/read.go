@@ -1,18 +1,13 @@
 package replica
 
 import (
-	"bytes"
 	"context"
-	"encoding/binary"
-	"errors"
 	"slices"
 	"time"
 
-	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
-	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -32,13 +27,6 @@ type readPath struct {
 // sessionWait is the maximum time that an owner waits for a session's write to arrive before the
 // request goes to another owner.
 const sessionWait = 250 * time.Millisecond
-
-// serves reports whether this node may answer reads of a partition.
-func (lc *localCopies) serves(p store.Partition) bool {
-	lc.checkPause()
-	place := lc.placement.Load()
-	return place != nil && place.own[p] && (lc.partitions[p].ready() || fault.ServeBeforeCaughtUp.IsOn())
-}
 
 // awaitDemand waits until this node meets the requirements of a read, or returns why it cannot.
 func (rp *readPath) awaitDemand(ctx context.Context, p store.Partition, d wire.Demand) error {
@@ -150,159 +138,4 @@ func (rp *readPath) awaitSession(ctx context.Context, p store.Partition, needs *
 			return store.ErrBehind
 		}
 	}
-}
-
-func (lc *localCopies) getLocal(ks []store.Key) ([]crdt.Row, error) {
-	rows, room := make([]crdt.Row, len(ks)), make([]byte, 0, 64)
-	err := lc.engine.View(func(snapshot store.Snapshot) error {
-		for i, k := range ks {
-			var err error
-			if rows[i], _, err = readRowIn(room, snapshot, k); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	return rows, err
-}
-
-func (lc *localCopies) scanLocal(r store.Range) (out []store.Entry, err error) {
-	err = lc.engine.View(func(snapshot store.Snapshot) (err error) {
-		out, err = scanRange(snapshot, r)
-		return err
-	})
-	return out, err
-}
-
-func scanRange(snapshot store.Snapshot, r store.Range) (out []store.Entry, err error) {
-	prefix := dataKey(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix})
-	var after []byte
-	if r.After != "" {
-		after = dataKey(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.After})
-	}
-	var failed error
-	err = snapshot.Scan(prefix, after, r.Reverse, func(key, value []byte) bool {
-		if bytes.Equal(key, after) {
-			return true
-		}
-		var e store.Entry
-		if e, failed = readEntry(key, value); failed != nil {
-			return false
-		}
-		if e.Row.Exists() {
-			out = append(out, e)
-		}
-		return len(out) < r.Limit
-	})
-	if err == nil {
-		err = failed
-	}
-	return out, err
-}
-
-// countLocal returns the number of rows that scanLocal would return for each range.
-func (lc *localCopies) countLocal(rs []store.Range) ([]int, error) {
-	counts := make([]int, len(rs))
-	err := lc.engine.View(func(snapshot store.Snapshot) (err error) {
-		for i, r := range rs {
-			if counts[i], err = countRange(snapshot, r); err != nil {
-				break
-			}
-		}
-		return err
-	})
-	return counts, err
-}
-
-func countRange(snapshot store.Snapshot, r store.Range) (n int, err error) {
-	prefix := dataKey(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix})
-	var after []byte
-	if r.After != "" {
-		after = dataKey(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.After})
-	}
-	var failed error
-	err = snapshot.Scan(prefix, after, r.Reverse, func(key, value []byte) bool {
-		if bytes.Equal(key, after) {
-			return true
-		}
-		var exists bool
-		if exists, failed = crdt.EncodedExists(value); exists {
-			n++
-		}
-		return failed == nil && n < r.Limit
-	})
-	return n, errors.Join(err, failed)
-}
-
-// readEntry decodes an entry of a scan. The result does not alias key or value.
-func readEntry(key, value []byte) (store.Entry, error) {
-	k, err := parseDataKey(key)
-	if err != nil {
-		return store.Entry{}, err
-	}
-	row, _, err := crdt.ConsumeRow(bytes.Clone(value))
-	return store.Entry{Key: k, Row: row}, err
-}
-
-// withoutValues returns only the dots and times of a row's births.
-func withoutValues(row crdt.Row) crdt.Row {
-	births := slices.Clone(row.Births)
-	for i := range births {
-		births[i].Value = nil
-	}
-	return crdt.Row{Births: births}
-}
-
-// scanIndexLocal reads this node's index for some partitions, which it must serve.
-func (lc *localCopies) scanIndexLocal(r store.IndexRange, wanted []bool) ([]store.Entry, error) {
-	out, err := lc.scanIndexHeld(r, func(slot store.Slot) bool { return wanted[lc.partitionOf(slot)] })
-	if err == nil && !lc.servesAll(wanted) {
-		err = wire.ErrNotServing // as in readHere
-	}
-	return out, err
-}
-
-// scanIndexHeld reads this node's index for some slots.
-func (lc *localCopies) scanIndexHeld(r store.IndexRange, wanted func(store.Slot) bool) ([]store.Entry, error) {
-	var out []store.Entry
-	keyOf := indexKey
-	if r.Public {
-		keyOf = publicKey
-	}
-	prefix := keyOf(r.Family, "")
-	var after []byte
-	if r.After != "" {
-		after = keyOf(r.Family, r.After)
-	}
-	err := lc.engine.View(func(snapshot store.Snapshot) error {
-		var failed error
-		err := snapshot.Scan(prefix, after, r.Reverse, func(key, value []byte) bool {
-			if len(value) != 2 || bytes.Equal(key, after) {
-				return true
-			}
-			k := store.Key{
-				Slot:   store.Slot(binary.BigEndian.Uint16(value)),
-				Family: r.Family, Sort: string(key[len(prefix):]),
-			}
-			if !wanted(k.Slot) {
-				return true
-			}
-			var row crdt.Row
-			if row, _, failed = readRow(snapshot, k); failed != nil {
-				return false
-			}
-			if r.KeysOnly {
-				row = withoutValues(row)
-			}
-			if row.Exists() {
-				out = append(out, store.Entry{Key: k, Row: row})
-			}
-			return len(out) < r.Limit
-		})
-		if err == nil {
-			err = failed
-		}
-		return err
-	})
-	return out, err
 }

@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -236,28 +235,4 @@ func (rp *readPath) scanIndexAt(ctx context.Context, sh *share, r store.IndexRan
 		return nil, err
 	}
 	return rp.copies.scanIndexLocal(r, sh.wanted)
-}
-
-// ScanIndexHere reads rows of an indexed family in some partitions from this node's own
-// copies. It returns store.ErrUnavailable if the node does not own one of the partitions
-// or has not caught up with it.
-func (lc *localCopies) ScanIndexHere(r store.IndexRange, partitions []store.Partition) ([]store.Entry, error) {
-	wanted := make([]bool, len(lc.partitions))
-	for _, p := range partitions {
-		if int(p) >= len(wanted) {
-			return nil, fmt.Errorf("replica: partition %d: %w", p, store.ErrNotFound)
-		}
-		wanted[p] = true
-	}
-	entries, err := lc.scanIndexLocal(r, wanted)
-	if errors.Is(err, wire.ErrNotServing) {
-		return nil, fmt.Errorf("replica: %w: this node does not serve all of the partitions", store.ErrUnavailable)
-	}
-	return entries, err
-}
-
-// ScanIndexHeld reads rows of an indexed family as they are on this node's disk, whether or not
-// it owns their partitions and has caught up with them.
-func (lc *localCopies) ScanIndexHeld(r store.IndexRange) ([]store.Entry, error) {
-	return lc.scanIndexHeld(r, func(store.Slot) bool { return true })
 }

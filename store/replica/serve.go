@@ -169,16 +169,6 @@ func (rp *readPath) awaitDemands(ctx context.Context, needs []wire.PartitionDema
 	return nil
 }
 
-// servesAll reports whether this node may answer reads of all wanted partitions.
-func (lc *localCopies) servesAll(wanted []bool) bool {
-	for i, w := range wanted {
-		if w && !lc.serves(store.Partition(i)) {
-			return false
-		}
-	}
-	return true
-}
-
 func entriesReply(entries []store.Entry, err error) (readReply, error) {
 	var reply readReply
 	for _, e := range entries {

@@ -75,31 +75,6 @@ func (ae *antiEntropy) handleSnapshot(_ context.Context, _ p2p.NodeID, request s
 	return reply, err
 }
 
-// scanPartition calls visit for the stored rows of a partition after a key, in order.
-func (lc *localCopies) scanPartition(
-	snapshot store.Snapshot, p store.Partition, after []byte, visit func(key, value []byte) (bool, error),
-) error {
-	first, last := lc.placement.Load().ring.Slots(p)
-	from := dataPrefix(nil, first, 0)
-	if len(after) > 0 {
-		from = after
-	}
-	end := dataPrefix(nil, last, 255)
-	var failed error
-	err := snapshot.Scan([]byte{spaceData}, from, false, func(key, value []byte) bool {
-		if bytes.Equal(key, after) {
-			return true
-		}
-		if len(key) < len(end) || bytes.Compare(key[:len(end)], end) > 0 {
-			return false
-		}
-		more, err := visit(key, value)
-		failed = err
-		return more && err == nil
-	})
-	return errors.Join(err, failed)
-}
-
 // takeSnapshot copies all rows of a partition from a peer that no longer logs some of the
 // missing dots. It resumes an interrupted snapshot, even one from another peer.
 func (ae *antiEntropy) takeSnapshot(

@@ -270,10 +270,6 @@ func (s *Store) Close() error {
 // Replica returns the current incarnation of this node's disk.
 func (ap *applier) Replica() causal.Replica { return ap.identity.now().replica }
 
-// Serving returns a channel that is closed when the store knows the ring and accepts
-// requests.
-func (b *base) Serving() <-chan struct{} { return b.known }
-
 func (s *Store) register() {
 	nw := s.network
 	nw.links.Handle(membership.Protocol, nw.guarded(s.ringMember.manager.Handle))
@@ -310,39 +306,4 @@ func (nw *network) afterJoin(h p2p.Handler) p2p.Handler {
 		}
 		return h(ctx, from, request)
 	}
-}
-
-// partitionOf returns the partition of a slot. It needs the ring.
-func (b *base) partitionOf(slot store.Slot) store.Partition {
-	pl := b.placement.Load()
-	if pl == nil {
-		return 0
-	}
-	return pl.ring.PartitionOf(slot)
-}
-
-// stores reports whether the ring assigns a copy of a partition to this node.
-func (b *base) stores(p store.Partition) bool { return b.placement.Load().hold[p] }
-
-// Ring returns the placement that follows from the ring view, or nil before this node has
-// joined.
-func (b *base) Ring() *ring.Ring {
-	if pl := b.placement.Load(); pl != nil {
-		return pl.ring
-	}
-	return nil
-}
-
-// Hinted reports whether this node stores a partition for its owners, as a hint.
-func (lc *localCopies) Hinted(p store.Partition) bool {
-	return !lc.stores(p) && lc.partitions[p].record().hinted > 0
-}
-
-// Applied reports whether a write is durable here. It returns false until this node knows
-// the ring, since nothing has been read from its disk before.
-func (lc *localCopies) Applied(seen store.Seen) bool {
-	if lc.placement.Load() == nil || int(seen.Partition) >= len(lc.partitions) {
-		return false
-	}
-	return lc.partitions[seen.Partition].has(seen.Dot)
 }
