@@ -15,15 +15,6 @@ import (
 // maxHints is the maximum size, in bytes, of the writes that a node keeps for unreachable owners.
 const maxHints = 256 << 20
 
-// anyOwner reports whether any owner of a partition is believed alive.
-func (nw *network) anyOwner(p store.Partition) bool {
-	place := nw.placement.Load()
-	if place == nil {
-		return false
-	}
-	return place.own[p] || slices.ContainsFunc(place.sets[p].owners, nw.alive)
-}
-
 // asHint accepts a write to a partition whose owners are all unreachable: a hint. Its
 // rows are stored as a copy that does not count. Anti-entropy transfers them to the
 // owners when these return, and the copy is dropped once all owners have them.

@@ -123,19 +123,3 @@ func (ap *applier) flushAcks() {
 	}
 	clear(ap.acks)
 }
-
-// handleAck processes a message with the kind of the acknowledgements and the numbers of
-// the batches. One without numbers is from requestFlush.
-func (rep *replicator) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
-	if len(message)%8 != 1 || message[0] > ackLagging {
-		return nil, rep.net.malformed(from, wire.ErrMalformed)
-	}
-	now, lags := time.Now(), message[0] == ackLagging
-	if len(message) == 1 {
-		rep.senders.flush(from)
-	}
-	for message = message[1:]; len(message) > 0; message = message[8:] {
-		rep.outbox.acked(binary.BigEndian.Uint64(message), from, lags, time.Time{}, now, rep.net.alive)
-	}
-	return nil, nil
-}

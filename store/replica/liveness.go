@@ -100,3 +100,72 @@ func (nw *network) needsRoute(id p2p.NodeID) bool {
 	place := nw.placement.Load()
 	return place != nil && place.members[id]
 }
+
+// anyOwner reports whether any owner of a partition is believed alive.
+func (nw *network) anyOwner(p store.Partition) bool {
+	place := nw.placement.Load()
+	if place == nil {
+		return false
+	}
+	return place.own[p] || slices.ContainsFunc(place.sets[p].owners, nw.alive)
+}
+
+// peers returns the reachable members of the ring except this node.
+func (nw *network) peers() []p2p.NodeID {
+	var out []p2p.NodeID
+	for _, m := range nw.placement.Load().ring.View().Members() {
+		if m.Node != nw.cfg.Self && nw.alive(m.Node) {
+			out = append(out, m.Node)
+		}
+	}
+	return out
+}
+
+// runWatch reacts when members become reachable or unreachable. It calls recount, so that waiting
+// writes count their copies again, syncs immediately with a peer that has returned or has a new route,
+// and looks for relays to members that are believed dead.
+func (nw *network) runWatch(recount func()) {
+	select {
+	case <-nw.known:
+	case <-nw.ctx.Done():
+		return
+	}
+	updates, stop := nw.cfg.Members.Updates()
+	defer stop()
+	rerouted, unsubscribe := nw.rerouted.subscribe()
+	defer unsubscribe()
+	ringChanged, unsubscribe := nw.ringChanged.subscribe()
+	defer unsubscribe()
+	relayed := map[p2p.NodeID]bool{} // keyed by the reachable peers
+	for {
+		for _, m := range nw.placement.Load().ring.View().Members() {
+			wasRelayed, was := relayed[m.Node]
+			isRelayed, is := nw.links.Via(m.Node) != "", m.Node != nw.cfg.Self && nw.alive(m.Node)
+			if is && (!was || isRelayed && !wasRelayed) {
+				nw.noteTopologyChange()
+				nw.kicks.peer(m.Node)
+			}
+			if was != is {
+				nw.livenessChanges.Add(1)
+				nw.outages.note(m.Node, is)
+			}
+			if was && !is {
+				nw.peerLost.Store(int64(time.Since(nw.started)))
+			}
+			if relayed[m.Node] = isRelayed; !is {
+				delete(relayed, m.Node)
+			}
+			if !is && nw.needsRoute(m.Node) {
+				nw.links.Watch(m.Node)
+			}
+		}
+		recount()
+		select {
+		case <-updates:
+		case <-rerouted:
+		case <-ringChanged:
+		case <-nw.ctx.Done():
+			return
+		}
+	}
+}

@@ -76,18 +76,6 @@ func (rm *ringMember) Drain() { rm.manager.Drain() }
 // RingView returns a copy of this node's ring view, or nil before it has joined.
 func (rm *ringMember) RingView() *ring.View { return rm.manager.View() }
 
-// unlessDraining refuses requests that another owner can serve.
-func unlessDraining[In, Out any](
-	nw *network, h func(context.Context, p2p.NodeID, In) (Out, error),
-) func(context.Context, p2p.NodeID, In) (Out, error) {
-	return func(ctx context.Context, from p2p.NodeID, request In) (out Out, err error) {
-		if nw.membership.Redirects() {
-			return out, store.ErrEngineClosed
-		}
-		return h(ctx, from, request)
-	}
-}
-
 func (rm *ringMember) runMembership() {
 	if !rm.manager.LearnView() {
 		return
@@ -97,13 +85,6 @@ func (rm *ringMember) runMembership() {
 	changed, stopRing := rm.ringChanged.subscribe()
 	defer stopRing()
 	rm.manager.Run(caughtUp, changed)
-}
-
-// noticeRing starts an exchange of views if a peer's digest differs from this node's.
-func (nw *network) noticeRing(peer p2p.NodeID, digest uint64) {
-	if nw.membership.Notice(peer, digest) {
-		nw.kicks.peer(peer)
-	}
 }
 
 // memberHost implements membership.Node. The methods that query peers are in handover.go.

@@ -155,3 +155,15 @@ func (r *refusals) recent(node p2p.NodeID, p store.Partition, now time.Time) boo
 	}
 	return noted && now.Before(until)
 }
+
+// coordinatorOrder returns the owners in the order in which they coordinate a partition, reachable ones
+// first. All nodes of a zone that see the same members agree on it; for serial writes, all nodes do.
+func (nw *network) coordinatorOrder(p store.Partition, serial bool) []p2p.NodeID {
+	zone := nw.cfg.Zone
+	if serial {
+		zone = ""
+	}
+	order := nw.placement.Load().ring.Coordinators(p, zone)
+	slices.SortStableFunc(order, func(a, b p2p.NodeID) int { return one(!nw.alive(a)) - one(!nw.alive(b)) })
+	return order
+}

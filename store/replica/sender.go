@@ -168,30 +168,6 @@ func (c *senders) retire(to p2p.NodeID) bool {
 	return true
 }
 
-// dispatch seals a delivery and sends it to the reachable owners. The others catch up by anti-entropy.
-func (rep *replicator) dispatch(d *delivery) {
-	rep.outbox.seal(d, time.Now())
-	rep.metrics.published.Add(float64(len(d.message)))
-	fastest := d.set.fastest.Load()
-	for _, peer := range d.set.peers {
-		var patience time.Duration
-		switch {
-		case !rep.net.alive(peer):
-			continue
-		case d.urgency == background:
-			patience = backgroundLinger
-		case d.urgency == onePeer && fastest != nil && peer != *fastest && rep.reliesOn(*fastest):
-			patience = linger
-		}
-		rep.send(peer, envelope{d.message, d}, patience)
-	}
-}
-
-// reliesOn reports whether a peer is likely to acknowledge a write first again, so that the other copies can wait.
-func (rep *replicator) reliesOn(fastest p2p.NodeID) bool {
-	return !rep.outbox.isSlow(fastest) && rep.net.alive(fastest)
-}
-
 // failedLately reports whether a message to a peer has failed within avoidTime.
 func (c *senders) failedLately(peer p2p.NodeID, now time.Time) bool {
 	c.mu.Lock()

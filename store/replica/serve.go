@@ -2,9 +2,6 @@ package replica
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"log/slog"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -206,20 +203,6 @@ func (rp *readPath) ask(ctx context.Context, node p2p.NodeID, request readReques
 	return rp.net.attempt(ctx, node, protoRead, request, reply)
 }
 
-// attempt is like call, for a read. A node that does not answer in time counts as unreachable.
-func (nw *network) attempt(ctx context.Context, node p2p.NodeID, protocol string, request, reply any) error {
-	within, cancel := context.WithTimeout(ctx, readAttempt)
-	defer cancel()
-	err := nw.call(within, node, protocol, request, reply)
-	if errors.Is(err, p2p.ErrTooLarge) { // a batch of long keys
-		return wire.ErrTooMuch
-	}
-	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		return fmt.Errorf("%w: no answer within %s", p2p.ErrUnreachable, readAttempt)
-	}
-	return err
-}
-
 // getRemote reads keys on another node, in as many requests as they and their rows need.
 func (rp *readPath) getRemote(
 	ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, ks []store.Key,
@@ -310,15 +293,6 @@ func (rp *readPath) scanPages(
 			return all, nil
 		}
 	}
-}
-
-// traceServed logs a request served for a peer, with the id of the client's request.
-func (nw *network) traceServed(ctx context.Context, what, id string, from p2p.NodeID, began time.Time, err error) {
-	if id == "" || !nw.log.Enabled(ctx, slog.LevelDebug) {
-		return
-	}
-	nw.log.LogAttrs(ctx, slog.LevelDebug, "served a peer", slog.String("what", what), slog.String("request", id),
-		slog.String("peer", from.Short()), slog.Duration("took", time.Since(began)), slog.Any("error", err))
 }
 
 func groupWithLimit(ctx context.Context, n int) (*errgroup.Group, context.Context) {

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -16,7 +15,6 @@ import (
 	"grapevine/store"
 	"grapevine/store/index"
 	"grapevine/store/replica/internal/membership"
-	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 )
 
@@ -296,14 +294,4 @@ func (s *Store) register() {
 	handle(nw, protoWrite, unlessDraining(nw, s.writePath.handleWrite))
 	handle(nw, protoWrites, unlessDraining(nw, s.writePath.handleWrites))
 	handle(nw, protoRestore, backupHost{s.writePath}.handleRestore)
-}
-
-// afterJoin refuses requests that need the ring before this node knows it.
-func (nw *network) afterJoin(h p2p.Handler) p2p.Handler {
-	return func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
-		if nw.placement.Load() == nil {
-			return nil, wire.ToRemote(store.ErrUnavailable)
-		}
-		return h(ctx, from, request)
-	}
 }

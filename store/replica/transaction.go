@@ -14,18 +14,6 @@ import (
 	"grapevine/store/transact"
 )
 
-// coordinatorOrder returns the owners in the order in which they coordinate a partition, reachable ones
-// first. All nodes of a zone that see the same members agree on it; for serial writes, all nodes do.
-func (nw *network) coordinatorOrder(p store.Partition, serial bool) []p2p.NodeID {
-	zone := nw.cfg.Zone
-	if serial {
-		zone = ""
-	}
-	order := nw.placement.Load().ring.Coordinators(p, zone)
-	slices.SortStableFunc(order, func(a, b p2p.NodeID) int { return one(!nw.alive(a)) - one(!nw.alive(b)) })
-	return order
-}
-
 // standsIn reports whether this node believes that another one is the partition's coordinator.
 func (rp *readPath) standsIn(p store.Partition, serial bool) bool {
 	return rp.net.coordinatorOrder(p, serial)[0] != rp.cfg.Self

@@ -269,61 +269,6 @@ func (wp *writePath) confirm(ctx context.Context, p store.Partition, dot causal.
 	return copies
 }
 
-// waitCopies waits until the write has the requested number of durable copies.
-func (rep *replicator) waitCopies(
-	ctx context.Context, receipt store.Receipt, d *delivery, durability int,
-) (store.Receipt, error) {
-	wanted := rep.wantedCopies(durability)
-	if d == nil { // this node is the only owner
-		return receipt, enough(receipt.Copies, wanted, durability)
-	}
-	ownersOnly := durability == store.All
-	patience := copiesWait
-	if durability != store.Default {
-		patience = durableWait
-	}
-	var deadline <-chan time.Time
-	began := time.Now()
-	for {
-		have, possible, progress := d.copies(rep.net.alive, ownersOnly)
-		receipt.Copies = have
-		if ownersOnly && possible < min(wanted, defaultCopies) { // it must not be less durable than an ordinary write
-			receipt, _ = rep.waitCopies(ctx, receipt, d, store.Default)
-			return receipt, store.ErrDurability
-		}
-		requested := possible < wanted && !ownersOnly && rep.requestHintHolders(d, wanted-possible)
-		if have >= wanted || have >= possible && !requested { // nothing to wait for
-			return receipt, enough(have, wanted, durability)
-		}
-		if d.wakesSoon() {
-			<-progress
-			continue
-		}
-		if deadline == nil {
-			deadline = time.After(patience - time.Since(began))
-		}
-		select {
-		case <-progress:
-		case <-deadline:
-			return receipt, enough(have, wanted, durability)
-		case <-ctx.Done():
-			return receipt, enough(have, wanted, durability)
-		}
-	}
-}
-
-func (rep *replicator) wantedCopies(durability int) int {
-	copies := rep.placement.Load().ring.Copies()
-	switch durability {
-	case store.Default:
-		return min(defaultCopies, copies)
-	case store.All:
-		return copies
-	default:
-		return durability
-	}
-}
-
 // enough returns ErrDurability if the client requested more copies than there are. By default any
 // number suffices, since the receipt reports the number.
 func enough(have, wanted, durability int) error {

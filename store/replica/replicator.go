@@ -1,0 +1,169 @@
+package replica
+
+import (
+	"context"
+	"encoding/binary"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
+	"grapevine/store/watermark"
+)
+
+// replicator sends the writes that this node has coordinated to the other owners, and counts their copies.
+type replicator struct {
+	*base
+	net *network
+
+	outbox    *outbox        // set by Open, once the clock is loaded
+	throttled chan *delivery // wait for the window
+	senders   *senders
+}
+
+func newReplicator(b *base, net *network) *replicator {
+	return &replicator{base: b, net: net, throttled: make(chan *delivery, 16), senders: newSenders()}
+}
+
+// replicate passes the writes that this node coordinated to the senders, as one batch per owner set,
+// or to runThrottled if they have to wait. It sets their deliveries before the writers are
+// notified that they are durable.
+func (rep *replicator) replicate(group []work, span *watermark.Span) {
+	place := rep.placement.Load()
+	start := func() batch { return batch{coordinator: rep.cfg.Self, ring: place.ring.Digest()} }
+	var fresh []*delivery
+	for _, w := range group {
+		l, ok := w.(*localWrite)
+		if !ok || l.err != nil || len(l.delta.rows) == 0 {
+			continue
+		}
+		set := place.sets[l.partition]
+		if len(set.peers) == 0 {
+			continue
+		}
+		d, isNew := rep.outbox.add(set, l, start)
+		l.delivery = d
+		if isNew {
+			d.span, fresh = span.Share(), append(fresh, d)
+		}
+	}
+	for _, d := range fresh {
+		if rep.outbox.hasRoom() {
+			rep.dispatch(d)
+			continue
+		}
+		select {
+		case rep.throttled <- d:
+		case <-rep.ctx.Done():
+			return
+		}
+	}
+}
+
+// runThrottled sends deliveries in order, within the window.
+func (rep *replicator) runThrottled() {
+	for {
+		select {
+		case d := <-rep.throttled:
+			rep.outbox.waitWindow(rep.ctx)
+			rep.dispatch(d)
+		case <-rep.ctx.Done():
+			return
+		}
+	}
+}
+
+// dispatch seals a delivery and sends it to the reachable owners. The others catch up by anti-entropy.
+func (rep *replicator) dispatch(d *delivery) {
+	rep.outbox.seal(d, time.Now())
+	rep.metrics.published.Add(float64(len(d.message)))
+	fastest := d.set.fastest.Load()
+	for _, peer := range d.set.peers {
+		var patience time.Duration
+		switch {
+		case !rep.net.alive(peer):
+			continue
+		case d.urgency == background:
+			patience = backgroundLinger
+		case d.urgency == onePeer && fastest != nil && peer != *fastest && rep.reliesOn(*fastest):
+			patience = linger
+		}
+		rep.send(peer, envelope{d.message, d}, patience)
+	}
+}
+
+// reliesOn reports whether a peer is likely to acknowledge a write first again, so that the other copies can wait.
+func (rep *replicator) reliesOn(fastest p2p.NodeID) bool {
+	return !rep.outbox.isSlow(fastest) && rep.net.alive(fastest)
+}
+
+// handleAck processes a message with the kind of the acknowledgements and the numbers of
+// the batches. One without numbers is from requestFlush.
+func (rep *replicator) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+	if len(message)%8 != 1 || message[0] > ackLagging {
+		return nil, rep.net.malformed(from, wire.ErrMalformed)
+	}
+	now, lags := time.Now(), message[0] == ackLagging
+	if len(message) == 1 {
+		rep.senders.flush(from)
+	}
+	for message = message[1:]; len(message) > 0; message = message[8:] {
+		rep.outbox.acked(binary.BigEndian.Uint64(message), from, lags, time.Time{}, now, rep.net.alive)
+	}
+	return nil, nil
+}
+
+// waitCopies waits until the write has the requested number of durable copies.
+func (rep *replicator) waitCopies(
+	ctx context.Context, receipt store.Receipt, d *delivery, durability int,
+) (store.Receipt, error) {
+	wanted := rep.wantedCopies(durability)
+	if d == nil { // this node is the only owner
+		return receipt, enough(receipt.Copies, wanted, durability)
+	}
+	ownersOnly := durability == store.All
+	patience := copiesWait
+	if durability != store.Default {
+		patience = durableWait
+	}
+	var deadline <-chan time.Time
+	began := time.Now()
+	for {
+		have, possible, progress := d.copies(rep.net.alive, ownersOnly)
+		receipt.Copies = have
+		if ownersOnly && possible < min(wanted, defaultCopies) { // it must not be less durable than an ordinary write
+			receipt, _ = rep.waitCopies(ctx, receipt, d, store.Default)
+			return receipt, store.ErrDurability
+		}
+		requested := possible < wanted && !ownersOnly && rep.requestHintHolders(d, wanted-possible)
+		if have >= wanted || have >= possible && !requested { // nothing to wait for
+			return receipt, enough(have, wanted, durability)
+		}
+		if d.wakesSoon() {
+			<-progress
+			continue
+		}
+		if deadline == nil {
+			deadline = time.After(patience - time.Since(began))
+		}
+		select {
+		case <-progress:
+		case <-deadline:
+			return receipt, enough(have, wanted, durability)
+		case <-ctx.Done():
+			return receipt, enough(have, wanted, durability)
+		}
+	}
+}
+
+func (rep *replicator) wantedCopies(durability int) int {
+	copies := rep.placement.Load().ring.Copies()
+	switch durability {
+	case store.Default:
+		return min(defaultCopies, copies)
+	case store.All:
+		return copies
+	default:
+		return durability
+	}
+}
