@@ -105,6 +105,17 @@ func (ap *applier) submit(ctx context.Context, w work) error {
 	}
 }
 
+// do submits work that reports its result on a channel, and waits for it.
+func (ap *applier) do(ctx context.Context, w interface {
+	work
+	wait() error
+}) error {
+	if err := ap.submit(ctx, w); err != nil {
+		return err
+	}
+	return w.wait()
+}
+
 // runApplier is the only writer of rows. While one commit is synced, the next group of
 // work accumulates: the slower the disk, the larger the groups.
 func (ap *applier) runApplier() {

@@ -8,15 +8,6 @@ import (
 	"grapevine/store/rowcache"
 )
 
-// defaultCacheBytes is the default of Config.CacheBytes.
-const defaultCacheBytes = 32 << 20
-
-// CacheStats returns the statistics of the row cache.
-func (cs *changeStream) CacheStats() store.CacheStats { return cs.cache.Stats() }
-
-// CacheFull reports whether the row cache has had to evict rows.
-func (cs *changeStream) CacheFull() bool { return cs.cache.Full() }
-
 // eachUsable calls fn for each of n slots, in any order, with the reason why the request may use cached
 // rows of it, if there is one. slot returns false for rows that are never cached. It waits for all
 // expired leases at once.
@@ -126,20 +117,4 @@ func probe(r store.Read) store.Read {
 func includes(r, other store.Read) bool {
 	other.Limit = max(other.Limit, r.Limit)
 	return r == other
-}
-
-// afterWrite runs after a write that this node requested. It makes this node's next reads of the
-// partition renew their lease first. For a write to all owners, it also waits until no node serves
-// the old rows from its cache.
-func (cs *changeStream) afterWrite(ctx context.Context, p store.Partition, w store.Write, receipt store.Receipt) {
-	r := store.RequestOf(ctx)
-	if r == nil {
-		return
-	}
-	if r.Brief && !cs.stores(p) {
-		cs.subscriber.Wrote(p)
-	}
-	if r.Durability == store.All && !receipt.Flushed {
-		cs.flushOwners(ctx, p, cs.cachedGroups(w))
-	}
 }

@@ -1,12 +1,16 @@
 package replica
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
+	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 const (
@@ -125,4 +129,58 @@ func (w *completeWork) add(eb *engineBatch) error {
 		w.opened[i] = true
 	}
 	return nil
+}
+
+// CatchUp implements store.Copies.
+func (ae *antiEntropy) CatchUp(ctx context.Context, ps []store.Partition) {
+	asked := map[p2p.NodeID][]store.Partition{}
+	for _, p := range ps {
+		for _, o := range ae.placement.Load().sets[p].owners {
+			if ae.net.alive(o) {
+				asked[o] = append(asked[o], p)
+			}
+		}
+	}
+	var all sync.WaitGroup
+	for peer, ps := range asked {
+		all.Go(func() { ae.catchUpAll(ctx, peer, ps) })
+	}
+	all.Wait()
+}
+
+func (ae *antiEntropy) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Partition) {
+	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
+		answer, err := ae.exchangeVectors(ctx, peer, chunk)
+		if err != nil {
+			return // the peer's writes arrive later
+		}
+		for i, p := range chunk {
+			if answer.ready(p) && ae.catchUpWith(ctx, peer, p, answer.vectors[i]) != nil {
+				return
+			}
+		}
+	}
+}
+
+// busyRetry is how long a quorum read waits before it checks again whether another fetch
+// has ended.
+const busyRetry = 10 * time.Millisecond
+
+// catchUpWith fetches a peer's writes to a partition that this node lacks.
+func (ae *antiEntropy) catchUpWith(
+	ctx context.Context, peer p2p.NodeID, p store.Partition, theirs *causal.Vector,
+) error {
+	for {
+		err := ae.fetch(ctx, peer, p, theirs)
+		if !errors.Is(err, errBusy) {
+			return err
+		}
+		applied := ae.copies.applied.wait()
+		select {
+		case <-applied:
+		case <-time.After(busyRetry):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 }

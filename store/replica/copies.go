@@ -3,11 +3,9 @@ package replica
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
@@ -53,37 +51,6 @@ func (lc *localCopies) View(ctx context.Context, fn func(store.View) error) erro
 		}
 	}
 	return err
-}
-
-// CatchUp implements store.Copies.
-func (ae *antiEntropy) CatchUp(ctx context.Context, ps []store.Partition) {
-	asked := map[p2p.NodeID][]store.Partition{}
-	for _, p := range ps {
-		for _, o := range ae.placement.Load().sets[p].owners {
-			if ae.net.alive(o) {
-				asked[o] = append(asked[o], p)
-			}
-		}
-	}
-	var all sync.WaitGroup
-	for peer, ps := range asked {
-		all.Go(func() { ae.catchUpAll(ctx, peer, ps) })
-	}
-	all.Wait()
-}
-
-func (ae *antiEntropy) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Partition) {
-	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
-		answer, err := ae.exchangeVectors(ctx, peer, chunk)
-		if err != nil {
-			return // the peer's writes arrive later
-		}
-		for i, p := range chunk {
-			if answer.ready(p) && ae.catchUpWith(ctx, peer, p, answer.vectors[i]) != nil {
-				return
-			}
-		}
-	}
 }
 
 // snapshotReader reads one snapshot, for this node or for a peer.

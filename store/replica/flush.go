@@ -74,6 +74,22 @@ func (wp *writePath) waitCopiesAndFlush(
 	return receipt, err
 }
 
+// afterWrite runs after a write that this node requested. It makes this node's next reads of the
+// partition renew their lease first. For a write to all owners, it also waits until no node serves
+// the old rows from its cache.
+func (cs *changeStream) afterWrite(ctx context.Context, p store.Partition, w store.Write, receipt store.Receipt) {
+	r := store.RequestOf(ctx)
+	if r == nil {
+		return
+	}
+	if r.Brief && !cs.stores(p) {
+		cs.subscriber.Wrote(p)
+	}
+	if r.Durability == store.All && !receipt.Flushed {
+		cs.flushOwners(ctx, p, cs.cachedGroups(w))
+	}
+}
+
 // flushOwners waits until every node that may cache the row groups either has all changes known to the
 // partition's reachable owners, or has stopped using its cache.
 func (cs *changeStream) flushOwners(ctx context.Context, p store.Partition, groups []stream.Group) {

@@ -116,11 +116,3 @@ func (rep *replicator) askToHold(d *delivery, peer p2p.NodeID) {
 	}
 	d.wake()
 }
-
-// handleHold stores a batch for owners that its coordinator cannot reach.
-func (ap *applier) handleHold(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
-	if ap.copies.hintBytes()+int64(len(message)) > maxHints {
-		return nil, wire.ToRemote(store.ErrNoSpace)
-	}
-	return ap.takeBatch(ctx, from, message, true)
-}

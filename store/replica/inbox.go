@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -48,6 +49,14 @@ const ackMark = 0
 // durable, is the kind of the acknowledgement.
 func (ap *applier) handlePush(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 	return ap.takeBatch(ctx, from, message, false)
+}
+
+// handleHold stores a batch for owners that its coordinator cannot reach.
+func (ap *applier) handleHold(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+	if ap.copies.hintBytes()+int64(len(message)) > maxHints {
+		return nil, wire.ToRemote(store.ErrNoSpace)
+	}
+	return ap.takeBatch(ctx, from, message, true)
 }
 
 // takeBatch applies a batch whose sender is waiting for the reply. If hint is set, it stores the

@@ -54,6 +54,9 @@ func drawReplica() causal.Replica {
 	return causal.Replica(binary.BigEndian.Uint64(id[:]))
 }
 
+// Replica returns the current incarnation of this node's disk.
+func (ap *applier) Replica() causal.Replica { return ap.identity.now().replica }
+
 // loadIdentity reads the incarnation and its clock, or creates an incarnation.
 func (ap *applier) loadIdentity() error {
 	var id identity

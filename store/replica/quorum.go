@@ -3,7 +3,6 @@ package replica
 import (
 	"cmp"
 	"context"
-	"errors"
 	"runtime"
 	"slices"
 	"sync"
@@ -54,29 +53,6 @@ func (rp *readPath) fetchQuorum(ctx context.Context, p store.Partition, everyone
 		store.RequestOf(ctx).Miss()
 	}
 	return nil
-}
-
-// busyRetry is how long a quorum read waits before it checks again whether another fetch
-// has ended.
-const busyRetry = 10 * time.Millisecond
-
-// catchUpWith fetches a peer's writes to a partition that this node lacks.
-func (ae *antiEntropy) catchUpWith(
-	ctx context.Context, peer p2p.NodeID, p store.Partition, theirs *causal.Vector,
-) error {
-	for {
-		err := ae.fetch(ctx, peer, p, theirs)
-		if !errors.Is(err, errBusy) {
-			return err
-		}
-		applied := ae.copies.applied.wait()
-		select {
-		case <-applied:
-		case <-time.After(busyRetry):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
 }
 
 // vectorQuery is a quorum read's request for a peer's vector of one partition.

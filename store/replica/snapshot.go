@@ -166,17 +166,6 @@ func (ae *antiEntropy) readSnapshotPage(request snapshotRequest, reply snapshotR
 // isAfter reports whether an engine key follows the end of a range, which is empty if there is none.
 func isAfter(key, end []byte) bool { return len(end) > 0 && bytes.Compare(key, end) > 0 }
 
-// do submits work that reports its result on a channel, and waits for it.
-func (ap *applier) do(ctx context.Context, w interface {
-	work
-	wait() error
-}) error {
-	if err := ap.submit(ctx, w); err != nil {
-		return err
-	}
-	return w.wait()
-}
-
 // snapshotPage merges the rows of a page, and removes the local rows between them whose births the
 // sender has seen and no longer has.
 type snapshotPage struct {

@@ -265,9 +265,6 @@ func (s *Store) Close() error {
 	)
 }
 
-// Replica returns the current incarnation of this node's disk.
-func (ap *applier) Replica() causal.Replica { return ap.identity.now().replica }
-
 func (s *Store) register() {
 	nw := s.network
 	nw.links.Handle(membership.Protocol, nw.guarded(s.ringMember.manager.Handle))

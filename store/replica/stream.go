@@ -58,6 +58,15 @@ func (cs *changeStream) openStream(isNewDisk bool) (err error) {
 	return err
 }
 
+// defaultCacheBytes is the default of Config.CacheBytes.
+const defaultCacheBytes = 32 << 20
+
+// CacheStats returns the statistics of the row cache.
+func (cs *changeStream) CacheStats() store.CacheStats { return cs.cache.Stats() }
+
+// CacheFull reports whether the row cache has had to evict rows.
+func (cs *changeStream) CacheFull() bool { return cs.cache.Full() }
+
 // Follow implements store.Follower.
 func (cs *changeStream) Follow(ctx context.Context) []uint64 {
 	if cs.placement.Load() == nil {
