@@ -2,17 +2,21 @@
 // to the owners of their partition, acknowledges them when enough owners have them on disk, and
 // uses anti-entropy to fetch writes that did not arrive.
 //
+// A Store consists of unexported parts, each with its own state. store.go connects them.
+//
 // To understand a write, read these five files in order:
 //
 //	write.go        chooses a coordinator, queues the write there and waits for its copies
 //	applier.go      commits everything that is queued with one sync, in one goroutine
 //	enginebatch.go  checks the write's conditions, gives it a dot and merges it into the rows
-//	outbox.go       sends it to the other owners and counts their acknowledgements
+//	replicator.go   sends it to the other owners and counts their acknowledgements
 //	inbox.go        applies it on the other owners and acknowledges it
 //
 // The other topics start here:
 //
 //	route.go, batchread.go  reads
+//	local.go                this node's rows, and which copies serve
+//	network.go, router.go   calls to peers, and the order in which to ask them
 //	transaction.go          who coordinates, and the reads and validation of transactions
 //	defaults.go             reads and writes for which their family asks more owners
 //	indexes.go              secondary indexes and counts
@@ -33,5 +37,5 @@
 //	internal/backup        backup.go      exports and restores rows
 //	internal/inspect       inspect.go     describes the copies on this node
 //
-// DESIGN.md describes the protocol and its invariants.
+// DESIGN.md describes the parts, the protocol and its invariants.
 package replica
