@@ -8,6 +8,18 @@
 groups:
   - name: grapevine
     rules:
+      - alert: GrapevineProblem
+        # Every problem that `grapevine status` reports of a node, except those that have a rule of their own below.
+        expr: |
+          grapevine_findings{
+            severity=~"degraded|failing",
+            code!~"node_down|not_ready|catching_up|owners_unreachable|disk_full|blocks_missing|blocks_lost|certificate_not_renewed"
+          } > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has the problem {{ $labels.code }}"
+          do: "`grapevine status --secret-file FILE` says what is wrong, and what to do."
       - alert: GrapevineNodeDown
         # A node that has left is not missed: the others have a ring without it.
         expr: |

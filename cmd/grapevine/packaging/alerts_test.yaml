@@ -606,3 +606,18 @@ tests:
             exp_annotations:
               summary: "2500 activities of other servers wait on a:7400, and the backlog grows"
               do: "`grapevine top` shows whether the nodes lack CPU; add one if so. `grapevine community domains suspend DOMAIN --secret-file FILE` stops a server that floods."
+  - name: a problem that lasts is told once, and advice is not
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_findings{instance="n1",code="mail_failing",severity="degraded"}', values: '1x60'}
+      - {series: 'grapevine_findings{instance="n1",code="node_down",severity="degraded"}', values: '1x60'}
+      - {series: 'grapevine_findings{instance="n1",code="no_backups",severity="advice"}', values: '1x60'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: GrapevineProblem}
+      - alertname: GrapevineProblem
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: "warning", instance: "n1", code: "mail_failing"}
+            exp_annotations:
+              summary: "n1 has the problem mail_failing"
+              do: "`grapevine status --secret-file FILE` says what is wrong, and what to do."

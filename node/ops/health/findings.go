@@ -67,7 +67,9 @@ func (s Reports) ringMismatch() []finding.Finding {
 		parts = append(parts, strings.Join(ids, " "))
 	}
 	slices.Sort(parts)
-	return []finding.Finding{finding.RingMismatch.Found("nodes disagree on who is in the ring: %s", strings.Join(parts, " | "))}
+	return []finding.Finding{
+		finding.RingMismatch.Found("nodes disagree on who is in the ring: %s", strings.Join(parts, " | ")),
+	}
 }
 
 // complaints returns the problems that nodes report themselves, each once, with all nodes

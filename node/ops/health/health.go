@@ -86,7 +86,9 @@ func Of(s Reports, reviewed ...apitypes.Finding) apitypes.ClusterHealth {
 		Problems: []apitypes.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), Upgrade: s.upgrade(),
 		WhyNot: s.restartBlockers(),
 	}
-	found := slices.Concat(s.silent(), s.foreignNodes(), s.brokenLinks(), s.ringMismatch(), s.complaints(), s.underReplicated())
+	found := slices.Concat(
+		s.silent(), s.foreignNodes(), s.brokenLinks(), s.ringMismatch(), s.complaints(), s.underReplicated(),
+	)
 	for _, f := range found {
 		v.Problems = append(v.Problems, f.OfCluster())
 	}

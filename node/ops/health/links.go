@@ -19,7 +19,8 @@ func (s Reports) brokenLinks() (found []finding.Finding) {
 		for _, side := range sides {
 			names = append(names, strings.Join(side, " "))
 		}
-		f := finding.Split.Found("the network is split into groups that cannot reach each other: %s", strings.Join(names, " | "))
+		f := finding.Split.Found("the network is split into groups that cannot reach each other: %s",
+			strings.Join(names, " | "))
 		return []finding.Finding{f.Causing(s.falseDownReports(s.Nodes, s.Nodes)...)}
 	}
 	for i, a := range s.Nodes {

@@ -9,7 +9,7 @@ import { panel } from './charts.js';
 export const overview = () => [now, panel(['requests_per_s', 'failed_per_s', 'p99_ms']), details, happened()];
 
 const now = (o) => [problemList(o), tiles(o), machines(o)];
-const details = (o) => [copies(o), transfers(o), restarts(o)];
+const details = (o) => [adviceList(o), copies(o), transfers(o), restarts(o)];
 
 const tile = (label, value, note) => el('div', { class: 'tile' }, el('span', { class: 'dim' }, label), el('strong', {}, value), note && el('span', { class: 'dim' }, note));
 const answering = (o) => o.nodes.filter(isUp);
@@ -30,12 +30,19 @@ function tiles(o) {
     tile('Backlog', number(sum(up, (n) => n.load.waiting.fanout_changes + n.load.waiting.search_changes)), 'changes to fan out and index'));
 }
 
+const findingCard = (p, tone) => el('article', { class: `card ${tone}` },
+  el('h2', {}, el('span', { class: `pill ${p.severity}` }, p.severity), ` ${p.what}`),
+  p.cause && el('p', {}, el('strong', {}, 'Last error: '), el('code', {}, p.cause)),
+  p.follows && el('ul', {}, p.follows.map((f) => el('li', {}, `Effect: ${f}`))),
+  el('p', {}, el('strong', {}, 'How to fix: '), commands(p.do)));
+
+function adviceList(o) {
+  return o.advice && el('section', { 'aria-label': 'Advice', id: 'advice' }, o.advice.map((p) => findingCard(p, '')));
+}
+
 function problemList(o) {
   if (o.well) return el('p', { class: 'card good' }, 'All nodes are up and report no problems.');
-  return el('section', { 'aria-label': 'Problems', id: 'problems' }, o.problems.map((p) => el('article', { class: 'card bad' },
-    el('h2', {}, el('span', { class: `pill ${p.severity}` }, p.severity), ` ${p.what}`),
-    p.follows && el('ul', {}, p.follows.map((f) => el('li', {}, `Effect: ${f}`))),
-    el('p', {}, el('strong', {}, 'How to fix: '), commands(p.do)))));
+  return el('section', { 'aria-label': 'Problems', id: 'problems' }, o.problems.map((p) => findingCard(p, 'bad')));
 }
 
 // machines lists the nodes with what differs between them.

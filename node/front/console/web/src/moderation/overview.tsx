@@ -24,6 +24,17 @@ const lacks = (): Record<Facts['lacks'][number], string> => ({
   trusted_proxy: t('All visitors share one rate limit, so one can lock out the others.'),
 });
 
+// The problems that members notice. The others are for the operator alone.
+const problems = (): Record<string, string | undefined> => ({
+  mail_failing: t('Emails are not being delivered.'),
+  email_required: t('New members cannot confirm their email addresses.'),
+  provider_failing: t('Single sign-on is not working.'),
+  provider_lacks_url: t('Single sign-on is not working.'),
+  push_failing: t('Push notifications are not being delivered.'),
+  converter_failing: t('Some pictures or videos cannot be converted.'),
+  backup_failing: t('Backups are failing.'),
+});
+
 const states = () => ({
   ok: t('Everything is working.'),
   degraded: t('The community is working, but the servers need attention.'),
@@ -46,6 +57,7 @@ const Health = ({ of }: { of: Facts }) => (
     <h2 class={of.status}>
       <Icon name={of.status === 'ok' ? 'check' : 'warning'} /> {states()[of.status]}
     </h2>
+    {[...new Set(of.problems?.map((code) => problems()[code]))].map((text) => text && <p key={text}>{text}</p>)}
     <Figures
       of={[
         [t('Servers responding'), `${number(of.responding)}/${number(of.nodes)}`],
