@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"grapevine/node/config"
 	"grapevine/node/ops/backups"
 	"grapevine/node/ops/operator"
@@ -16,6 +14,20 @@ import (
 	"grapevine/store"
 	"grapevine/store/archive"
 )
+
+// backupParts take and restore backups.
+type backupParts struct {
+	secrets   operator.Secrets
+	gatherer  *operator.Gatherer
+	scheduled *backups.Worker
+}
+
+func (n *Node) buildBackups(f feedParts) (b backupParts, err error) {
+	b.secrets = restoredSecrets{n.keeper, f.users, f.remote, f.push}
+	b.gatherer = n.backups(b.secrets)
+	b.scheduled, err = n.startBackups(b.gatherer)
+	return b, err
+}
 
 // backups returns the service that reads and writes backups, and serves partitions to other nodes.
 func (n *Node) backups(secrets operator.Secrets) *operator.Gatherer {
@@ -34,15 +46,15 @@ type backupSettings struct {
 }
 
 // startBackups takes part in scheduled backups while they are configured.
-func (n *Node) startBackups(metrics prometheus.Registerer, gatherer *operator.Gatherer) error {
-	n.scheduled = backups.New(backups.Config{
+func (n *Node) startBackups(gatherer *operator.Gatherer) (*backups.Worker, error) {
+	scheduled := backups.New(backups.Config{
 		Spool: n.cfg.Data, Take: gatherer.BackUp, Cluster: gatherer.Cluster, State: gatherer.State,
 		// A node with a full disk does not catch up, and reads from the other owners.
 		Able:      func() bool { return n.store.Active() || n.deps.Engine.Stats().ReadOnly },
-		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now, Log: n.log, Metrics: metrics,
+		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now, Log: n.log, Metrics: n.metrics,
 	})
 	var used backupSettings
-	task := n.scheduled.Task()
+	task := scheduled.Task()
 	step, isSynced := task.Run, false
 	task.Run = func(ctx context.Context, pass *tasks.Pass) error {
 		if !isSynced { // while the node was down, backups may have become encrypted, or more may be kept
@@ -51,8 +63,8 @@ func (n *Node) startBackups(metrics prometheus.Registerer, gatherer *operator.Ga
 		}
 		return step(ctx, pass)
 	}
-	n.periodic = append(n.periodic, task)
-	return n.settings.Watch(config.Backups, func(e *settings.Effective) (func(), error) {
+	n.schedule(task)
+	return scheduled, n.settings.Watch(config.Backups, func(e *settings.Effective) (func(), error) {
 		next := backupSettings{e.BackupTo, e.BackupKeyID, e.BackupKey, strings.Join(e.BackupRecipients, ","), e.BackupEvery, e.BackupKeep, e.BackupWithoutFiles}
 		if next == used || e.Edge {
 			return func() {}, nil
@@ -60,7 +72,7 @@ func (n *Node) startBackups(metrics prometheus.Registerer, gatherer *operator.Ga
 		change, err := n.backupChange(e)
 		return func() {
 			used = next
-			n.scheduled.Configure(change)
+			scheduled.Configure(change)
 		}, err
 	})
 }

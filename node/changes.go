@@ -61,7 +61,7 @@ func (n *Node) startChanges(metrics prometheus.Registerer) (changeFeed, error) {
 			}
 		}
 	}))
-	n.periodic = append(n.periodic, n.changes.ExpireMarks())
+	n.schedule(n.changes.ExpireMarks())
 	n.deps.Transport.Handle(protoChanges, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return n.changes.Answer(ctx, request)
 	})

@@ -56,7 +56,8 @@ func (m *Machine) listenPublic(cfg config.Config) (problems []apitypes.HealthPro
 			return l, err
 		}
 		m.log.Error("starting without a listener that the cluster's settings ask for", "error", err)
-		problems = append(problems, finding.ListenerMissing.Found("it could not listen at %s, which acme needs", flag).OfNode())
+		missing := finding.ListenerMissing.Found("it could not listen at %s, which acme needs", flag)
+		problems = append(problems, missing.OfNode())
 		return l, nil
 	}
 	isStored, hasStoredPort := cfg.IsInherited("acme"), cfg.PublicHTTPS == "" && cfg.IsInherited("public-url")

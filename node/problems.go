@@ -16,8 +16,8 @@ import (
 
 // problems returns the health problems of the node's services. They are public, so they name no files, members or
 // errors of outside services.
-func (n *Node) problems() []apitypes.HealthProblem {
-	all := slices.Concat(n.scheduled.Problems(), n.keeper.Problems(), n.settings.Problems(), n.deps.StartProblems)
+func (n *Node) problems(scheduled *backups.Worker) []apitypes.HealthProblem {
+	all := slices.Concat(scheduled.Problems(), n.keeper.Problems(), n.settings.Problems(), n.deps.StartProblems)
 	for _, f := range slices.Concat(n.missingBlocks(), n.networkProblems(), n.missingSettings()) {
 		all = append(all, f.OfNode())
 	}

@@ -46,29 +46,35 @@ type progress struct {
 	queue     chan []store.Seen
 }
 
-// newProgress passes messages of other nodes to done. Messages from builds with older rules are
+func newProgress(deps Deps, ring func() *ring.Ring, log *slog.Logger) *progress {
+	return &progress{
+		transport: deps.Transport, alive: deps.Members.Alive, ring: ring, log: log,
+		queue: make(chan []store.Seen, progressQueue),
+	}
+}
+
+// listen passes messages of other nodes to done. It must precede run. Messages from builds with older rules are
 // ignored: they may have derived only some of the consequences, so an owner with this build derives
 // the rest.
-func newProgress(deps Deps, ring func() *ring.Ring, log *slog.Logger, done func([]store.Seen)) (*progress, error) {
+func (p *progress) listen(network p2p.Broadcaster, done func([]store.Seen)) (err error) {
 	hear := func(_ p2p.NodeID, message []byte) {
 		version, seen, err := decodeSeen(message)
 		if err != nil {
-			log.Debug("malformed fan-out progress message", "error", err)
+			p.log.Debug("malformed fan-out progress message", "error", err)
 			return
 		}
 		if version >= rules.Version {
 			done(seen)
 		}
 	}
-	topic, err := deps.Broadcaster.Join(progressTopic, hear)
-	if err != nil {
-		return nil, err
+	if p.topic, err = network.Join(progressTopic, hear); err != nil {
+		return err
 	}
-	deps.Transport.Handle(protoProgress, func(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+	p.transport.Handle(protoProgress, func(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 		hear(from, message)
 		return nil, nil
 	})
-	return &progress{deps.Transport, topic, deps.Members.Alive, ring, log, make(chan []store.Seen, progressQueue)}, nil
+	return nil
 }
 
 // announce queues writes to be reported. It never blocks.

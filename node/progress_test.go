@@ -62,7 +62,8 @@ func (r *progressCluster) join(id p2p.NodeID, unreached bool) {
 	if unreached {
 		deps.Transport = gossipOnlyTransport{deps.Transport}
 	}
-	news, err := newProgress(deps, func() *ring.Ring { return r.ring }, slog.New(slog.DiscardHandler), func(done []store.Seen) {
+	news := newProgress(deps, func() *ring.Ring { return r.ring }, slog.New(slog.DiscardHandler))
+	err := news.listen(deps.Broadcaster, func(done []store.Seen) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.heard[id] = append(r.heard[id], done...)

@@ -83,7 +83,7 @@ func (j *joining) Bind(id string) error {
 type restoredSecrets struct {
 	keeper     *rotation.Keeper
 	accounts   *users.Service
-	federation *federation.Service
+	federation *federation.Remote
 	pushes     *push.Service
 }
 

@@ -28,9 +28,6 @@ func (n *Node) newRunner() *tasks.Runner {
 // Tasks returns the runner of the node's periodic tasks.
 func (n *Node) Tasks() *tasks.Runner { return n.tasks }
 
-// leads reports whether this node is a partition's first reachable owner, and has caught up with it.
-func (n *Node) leads(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) }
-
 // taskHost implements tasks.Host.
 type taskHost struct {
 	*replica.Store
@@ -39,5 +36,5 @@ type taskHost struct {
 
 func (h taskHost) DoubtsTime() bool                            { return h.node.clock.IsDoubted() }
 func (h taskHost) Partitions() int                             { return h.node.partitions() }
-func (h taskHost) PartitionOf(slot store.Slot) store.Partition { return h.Ring().PartitionOf(slot) }
+func (h taskHost) PartitionOf(slot store.Slot) store.Partition { return h.node.partitionOf(slot) }
 func (h taskHost) Leads(p store.Partition) bool                { return h.node.leads(p) }

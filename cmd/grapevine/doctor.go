@@ -247,7 +247,8 @@ func (d diagnosis) print(c *console) {
 	}
 	switch {
 	case d.Well && len(d.Advice) > 0:
-		fmt.Fprintf(c.out, "\nNo problems found, but a public community would lack %s: see above.\n", count(len(d.Advice), "thing"))
+		fmt.Fprintf(c.out, "\nNo problems found, but a public community would lack %s: see above.\n",
+			count(len(d.Advice), "thing"))
 	case d.Well && len(d.Skipped) > 0:
 		fmt.Fprintf(c.out, "\nNo problems found, but %d checks need the operator token.\n", len(d.Skipped))
 	case d.Well:

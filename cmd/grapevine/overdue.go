@@ -116,7 +116,8 @@ func (v *settleOverdueVerb) Run(c *console, called *kong.Context) error {
 func (c *console) mentionOverdue(api *client.Client, as operator) {
 	all, err := api.Overdue(c.ctx)
 	if err != nil {
-		fmt.Fprintf(c.out, "Work that came due before the restore may be on hold.\nTo do: %s\n", c.adaptAdvice(finding.WorkOnHold.Kind().Advice, as))
+		fmt.Fprintf(c.out, "Work that came due before the restore may be on hold.\nTo do: %s\n",
+			c.adaptAdvice(finding.WorkOnHold.Kind().Advice, as))
 		return
 	}
 	var waiting []string

@@ -1,89 +1,117 @@
 package main
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"go/types"
-	"maps"
+	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
+	"grapevine/node/ops/finding"
 	"grapevine/testnet/testenv"
 )
 
-// followedElsewhere has the problems that are not in allProblems, and the tests that create and solve them.
-var followedElsewhere = map[string]string{
-	"came due before a restore":   "TestTheAdviceForOverdueWorkLeadsToDroppingIt",
-	"there is no certificate":     "TestDoctorSaysWhyThereIsNoCertificate",
-	"to get a new one failed":     "TestDoctorSaysWhyThereIsNoCertificate",
-	"it could not listen at":      "TestATakenPortStopsNoNodeThatHasACMEFromTheCluster",
-	"cannot be reached from here": "TestDoctorNamesWhatKeepsOtherServersOut",
-	"other servers cannot":        "TestDoctorNamesWhatKeepsOtherServersOut",
-	"a proxy ":                    "TestDoctorNamesWhatKeepsOtherServersOut",
-	"too old for this version":    "TestAnUpgradedClusterRefusesAnOldNodeUntilItIsUpgraded",
-	"met another cluster":         "TestANodeWithAccountsInAClusterOfItsOwnJoinsAsAdvised",
-	"another secret keep calling": "TestAFirstNodeOnAnEmptyDirectoryStopsServingWhenItsPeersCall",
-
-	"slow disk syncs":           "TestSlowSyncsEndOnceNothingElseUsesTheDisk",
-	"run different builds":      "TestDifferentBuildsEndWithTheLastRestartOfAnUpgrade",
-	"log entries for %s, which": "TestALongLogForALivingNodeEndsOnceItsLinksWork",
-	"refuse signatures with a":  "TestAClockThatOtherServersRefuseEndsOnceItIsSet",
-	"a loopback address":        "TestALoopbackAddressEndsWithAnotherOneInAdvertise",
-	"for %s, down":              "TestALogForANodeThatIsDownEndsOnceItIsForgottenEverywhere",
-	"split into groups":         "TestASplitEndsOnceGossipPassesBothWays",
-	"is alive, but":             "TestANodeThatOnlyGossipsAnswersOnceDataPassesToo",
-	"nodes disagree":            "TestNodesAgreeOnTheRingOnceItsViewsPass",
-	"reports that it is":        "TestANodeThatNamesNoProblemIsReportedUntilItIsWell",
-	" of another cluster":       "TestANodeOfAnotherClusterJoinsWithAnEmptyDisk",
-	"not in the cluster of its": "TestAQueriedNodeInItsOwnClusterJoinsItsPeersWithAnEmptyDisk",
+// codesOfProblems has the code of each of allProblems, by what it says.
+var codesOfProblems = map[string]finding.Code{
+	" is down or cut off":                      finding.NodeDown,
+	" are down or cut off":                     finding.NodeDown,
+	"no reachable node has a":                  finding.PartitionsLost,
+	"keeps one copy":                           finding.OneCopy,
+	"with only two nodes":                      finding.HalfUnreachable,
+	"reaches only half":                        finding.HalfUnreachable,
+	"it is probably cut off itself":            finding.CutOff,
+	"node-c cannot reach each other":           finding.LinkBroken,
+	"a round trip between":                     finding.LinkSlow,
+	"was started with --edge":                  finding.EdgeHoldsData,
+	"is alone in its cluster":                  finding.Alone,
+	"has its own cluster, although --join":     finding.NotReady,
+	"the rotation of the secret waits":         finding.RotationAwaitsDownNode,
+	"the time at which it last ran":            finding.ClockDoubted,
+	"the clocks of most other nodes":           finding.ClockWrong,
+	"either may be wrong":                      finding.ClockDisputed,
+	"the clock of node":                        finding.ClockSkew,
+	"clock has jumped":                         finding.ClockJumped,
+	"the disk is nearly full":                  finding.DiskFull,
+	"partitions are catching up":               finding.CatchingUp,
+	" with fewer than ":                        finding.CopiesMissing,
+	"could not be copied from other nodes yet": finding.BlocksMissing,
+	"the last backup of the cluster is from":   finding.BackupFailing,
+	"the cluster has no backup yet":            finding.BackupFailing,
+	"has no zone":                              finding.ZoneMissing,
+	"the loss of one zone":                     finding.TooFewZones,
+	" and not on ":                             finding.SettingsDiffer,
+	"have changed since it started":            finding.SettingsNeedRestart,
+	"latest settings are not in effect":        finding.SettingsUnusable,
+	"there is no SMTP server":                  finding.NoEmail,
+	"there are no scheduled backups":           finding.NoBackups,
+	"scheduled backups are not encrypted":      finding.BackupsUnencrypted,
+	"there is no sign-up limit":                finding.NoSignUpLimit,
+	"are open to everyone":                     finding.MetricsPublic,
+	"the TLS proxy is not trusted":             finding.ProxyUntrusted,
+	"is not HTTPS":                             finding.NoHTTPS,
+	"links depend on the node":                 finding.PublicURLsDiffer,
+	"other servers know this community as":     finding.WrongDomain,
+	"the task fire_timers keeps failing":       finding.TaskFailing,
+	"is overdue":                               finding.TaskOverdue,
+	"push messages to several members":         finding.PushFailing,
+	"the converter for HEIC":                   finding.ConverterFailing,
+	"the converter for videos":                 finding.ConverterFailing,
+	"the backup target keeps failing":          finding.BackupFailing,
+	"must confirm an email address":            finding.EmailRequired,
 }
 
-// reportedTexts returns the literal texts that a package's source gives to a field named What.
-func reportedTexts(dir string) (texts []string) {
-	for _, file := range testenv.Must(filepath.Glob(filepath.Join(dir, "*.go"))) {
-		if strings.HasSuffix(file, "_test.go") {
-			continue
-		}
-		for n := range ast.Preorder(testenv.Must(parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution))) {
-			var name, value ast.Expr
-			switch n := n.(type) {
-			case *ast.KeyValueExpr:
-				name, value = n.Key, n.Value
-			case *ast.AssignStmt:
-				name, value = n.Lhs[0], n.Rhs[0]
-			default:
-				continue
-			}
-			if call, ok := value.(*ast.CallExpr); ok && len(call.Args) > 0 {
-				value = call.Args[0]
-			}
-			if text, ok := textOf(value); ok && strings.HasSuffix(types.ExprString(name), "What") && len(text) > len("node %s: %s and") {
-				texts = append(texts, text)
-			}
-		}
-	}
-	return texts
+// followedElsewhere has the findings that are not in allProblems, and the tests that create and solve them.
+var followedElsewhere = map[finding.Code]string{
+	finding.WorkOnHold:            "TestTheAdviceForOverdueWorkLeadsToDroppingIt",
+	finding.CertificateMissing:    "TestDoctorSaysWhyThereIsNoCertificate",
+	finding.CertificateNotRenewed: "TestDoctorSaysWhyThereIsNoCertificate",
+	finding.CertificatePending:    "TestDoctorReportsCertificatesBeforeTheyExpire",
+	finding.CertificateExpiring:   "TestDoctorReportsCertificatesBeforeTheyExpire",
+	finding.CertificateExpired:    "TestDoctorReportsCertificatesBeforeTheyExpire",
+	finding.ListenerMissing:       "TestATakenPortStopsNoNodeThatHasACMEFromTheCluster",
+	finding.FederationUnreachable: "TestDoctorNamesWhatKeepsOtherServersOut",
+	finding.FederationBlocked:     "TestDoctorNamesWhatKeepsOtherServersOut",
+	finding.ProxyRewritesHost:     "TestDoctorNamesWhatKeepsOtherServersOut",
+	finding.ProxyChangesRequests:  "TestDoctorNamesWhatKeepsOtherServersOut",
+	finding.NodeTooOld:            "TestAnUpgradedClusterRefusesAnOldNodeUntilItIsUpgraded",
+	finding.FoundedByMistake:      "TestANodeWithAccountsInAClusterOfItsOwnJoinsAsAdvised",
+	finding.DiskSlow:              "TestSlowSyncsEndOnceNothingElseUsesTheDisk",
+	finding.BuildsDiffer:          "TestDifferentBuildsEndWithTheLastRestartOfAnUpgrade",
+	finding.LogUnconfirmed:        "TestALongLogForALivingNodeEndsOnceItsLinksWork",
+	finding.ClusterClockWrong:     "TestAClockThatOtherServersRefuseEndsOnceItIsSet",
+	finding.LoopbackAdvertised:    "TestALoopbackAddressEndsWithAnotherOneInAdvertise",
+	finding.Split:                 "TestASplitEndsOnceGossipPassesBothWays",
+	finding.NodeSilent:            "TestANodeThatOnlyGossipsAnswersOnceDataPassesToo",
+	finding.RingMismatch:          "TestNodesAgreeOnTheRingOnceItsViewsPass",
+	finding.NodeUnhealthy:         "TestANodeThatNamesNoProblemIsReportedUntilItIsWell",
+	finding.ForeignNode:           "TestANodeOfAnotherClusterJoinsWithAnEmptyDisk",
+	finding.OwnCluster:            "TestAQueriedNodeInItsOwnClusterJoinsItsPeersWithAnEmptyDisk",
+	finding.FanoutBacklog:         "TestBacklogsEndOnceTheLoadDrops",
+	finding.SearchBacklog:         "TestBacklogsEndOnceTheLoadDrops",
+	finding.ReplicationBacklog:    "TestBacklogsEndOnceTheLoadDrops",
+	finding.LinkBlocked:           "TestALinkWithoutDataEndsOnceTCPIsAllowed",
+	finding.MailFailing:           "TestAMailServerThatRefusesEverythingIsReportedInEveryViewUntilItWorks",
+	finding.ProviderFailing:       "TestAProviderThatRefusesTheSecretIsReportedOnEveryNodeUntilThatIsCorrected",
+	finding.ProviderLacksURL:      "TestAProviderThatRefusesTheSecretIsReportedOnEveryNodeUntilThatIsCorrected",
 }
 
-func TestEveryProblemHasATestOfItsAdviceOrAReason(t *testing.T) {
+func TestEveryFindingHasATestOfItsAdvice(t *testing.T) {
 	t.Parallel()
-	known := slices.Collect(maps.Keys(followedElsewhere))
+	var tests strings.Builder
+	for _, pattern := range []string{"*_test.go", "../../node/*_test.go", "../../node/*/*_test.go"} {
+		for _, file := range testenv.Must(filepath.Glob(pattern)) {
+			tests.Write(testenv.Must(os.ReadFile(file)))
+		}
+	}
+	isFollowed := map[finding.Code]bool{}
+	for code, test := range followedElsewhere {
+		isFollowed[code] = strings.Contains(tests.String(), "func "+test+"(")
+	}
 	for _, p := range allProblems() {
-		known = append(known, p.says)
+		isFollowed[codesOfProblems[p.says]] = true
 	}
-	texts := reportedTexts(".")
-	for _, dir := range []string{"", "clock", "founding", "settings", "ops/health", "ops/operator"} {
-		texts = append(texts, reportedTexts("../../node/"+dir)...)
-	}
-	if len(texts) < 40 {
-		t.Errorf("only %d problems were found", len(texts))
-	}
-	for _, text := range texts {
-		if !slices.ContainsFunc(known, func(says string) bool { return strings.Contains(text, says) }) {
-			t.Errorf("add this to problems_test.go: %s", text)
+	for _, k := range finding.All() {
+		if !isFollowed[k.Code] {
+			t.Errorf("add a case for %s to problems_test.go", k.Code)
 		}
 	}
 }

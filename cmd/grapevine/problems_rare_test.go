@@ -105,7 +105,7 @@ func TestBacklogsEndOnceTheLoadDrops(t *testing.T) {
 			onNodes(t, 2, func(s *simulatedSite) {
 				var isCalm atomic.Bool
 				s.restartWith(1, misreport(func(r *ownReport) {
-					if r.Load.UptimeSeconds += warmUpTime.Seconds(); !isCalm.Load() {
+					if r.Load.UptimeSeconds += health.WarmUpTime.Seconds(); !isCalm.Load() {
 						r.Load.Waiting = c.waiting
 					}
 				}))

@@ -15,6 +15,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/node/ops/finding"
 	"grapevine/p2p/simnet"
 	"grapevine/store/replica"
 	"grapevine/testnet/simcluster"
@@ -24,6 +25,7 @@ import (
 type advice struct {
 	s    *simulatedSite
 	text string
+	code finding.Code
 }
 
 // has fails unless the advice says what the test is about to do.
@@ -332,7 +334,7 @@ func settingProblems() []problem {
 }
 
 func allProblems() []problem {
-	return slices.Concat(membershipProblems(), storageProblems(), settingProblems())
+	return slices.Concat(membershipProblems(), storageProblems(), settingProblems(), serviceProblems())
 }
 
 // awaitDoctor runs doctor until its findings satisfy a condition.
@@ -355,7 +357,7 @@ func (s *simulatedSite) solve(says string, follow func(*simulatedSite, advice)) 
 	s.T.Helper()
 	a := advice{s: s}
 	isIt := func(f checkFinding) bool {
-		a.text = f.Do
+		a.text, a.code = f.Do, finding.Code(f.Code)
 		return strings.Contains(f.What, says)
 	}
 	s.awaitDoctor("it is reported", func(all []checkFinding) bool { return slices.ContainsFunc(all, isIt) })
@@ -372,7 +374,12 @@ func TestFollowingTheAdviceMakesAProblemGoAway(t *testing.T) {
 			t.Parallel()
 			onSite(t, simcluster.Layout{Nodes: p.nodes}, func(s *simulatedSite) {
 				p.cause(s)
-				s.solve(p.says, p.follow)
+				s.solve(p.says, func(s *simulatedSite, a advice) {
+					if want := codesOfProblems[p.says]; a.code != want {
+						t.Errorf("its code is %q, want %q", a.code, want)
+					}
+					p.follow(s, a)
+				})
 			})
 		})
 	}

@@ -48,7 +48,8 @@ type nodeTask struct {
 // trouble orders states by how much they matter to an operator.
 func (t nodeTask) trouble() int {
 	return slices.Index([]tasks.State{
-		tasks.Standby, tasks.Done, tasks.Scheduled, tasks.Running, tasks.Waiting, tasks.Retrying, tasks.Overdue, tasks.Failing,
+		tasks.Standby, tasks.Done, tasks.Scheduled, tasks.Running,
+		tasks.Waiting, tasks.Retrying, tasks.Overdue, tasks.Failing,
 	}, tasks.State(t.State))
 }
 
@@ -114,7 +115,8 @@ func (v *tasksVerb) print(c *console, now time.Time, all []nodeTask, silent []st
 	t := head("task", "scope", "every", "node", "state", "last success", "last error")
 	for _, task := range all {
 		every := time.Duration(task.PeriodSeconds * float64(time.Second))
-		t.add(task.Name, task.Scope, every.String(), c.nameOf(task.Node), task.State, ago(task.LastSuccess), ago(task.LastErrorAt))
+		t.add(task.Name, task.Scope, every.String(), c.nameOf(task.Node), task.State,
+			ago(task.LastSuccess), ago(task.LastErrorAt))
 	}
 	c.table(t)
 	for _, task := range all {

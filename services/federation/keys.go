@@ -134,7 +134,7 @@ func (k *keyring) load(ctx context.Context, user string, from []secrets.Secret, 
 }
 
 // CanReadKey reports whether the row of a signing key was encrypted with a secret that the cluster has or had.
-func (s *Service) CanReadKey(e store.Entry) bool {
+func (s *Remote) CanReadKey(e store.Entry) bool {
 	last, _ := e.Row.Last()
 	_, err := secrets.Cipher{Keyring: s.keys.secrets, Keys: s.keys.ciphers}.Open(last.Value, schema.First(e.Key))
 	return err == nil

@@ -128,7 +128,9 @@ type Partitions struct {
 
 // each visits the rows of an indexed family in some partitions that follow a key. It goes on after an error of
 // visit, and returns the first.
-func (ps Partitions) each(ctx context.Context, f store.Family, after string, in []store.Partition, visit func(store.Entry) error) (failed error) {
+func (ps Partitions) each(
+	ctx context.Context, f store.Family, after string, in []store.Partition, visit func(store.Entry) error,
+) (failed error) {
 	for more := len(in) > 0; more; {
 		entries, err := ps.Index(store.IndexRange{Family: f, After: after, Limit: chunk}, in)
 		if err = cmp.Or(err, ctx.Err()); err != nil {

@@ -15,10 +15,10 @@ const (
 	MaxLog            = 1_000_000 // writes
 )
 
-const (
-	warmUpTime   = 5 * time.Minute // uptime up to which backlogs are normal
-	lowDiskSpace = 2 << 30         // bytes
-)
+// WarmUpTime is the uptime up to which backlogs are normal.
+const WarmUpTime = 5 * time.Minute
+
+const lowDiskSpace = 2 << 30 // bytes
 
 // NeedsDisk reports whether a node stores anything. One that has given up its data does not.
 func NeedsDisk(m apitypes.Member) bool { return m.Weight > 0 || m.Edge }
@@ -41,7 +41,7 @@ func (o review) lowDisks() (found []finding.Finding) {
 // backlogs finds long queues on nodes that have not just started.
 func (o review) backlogs() (found []finding.Finding) {
 	for _, r := range o.Nodes {
-		if r.Load == nil || r.Load.UptimeSeconds < warmUpTime.Seconds() {
+		if r.Load == nil || r.Load.UptimeSeconds < WarmUpTime.Seconds() {
 			continue
 		}
 		name, w := shortID(r.Member.ID), r.Load.Waiting

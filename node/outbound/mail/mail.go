@@ -57,10 +57,8 @@ type Config struct {
 
 	Secrets *secrets.Keyring
 	Jobs    Jobs
-	// Resets returns the messages to send for a SendReset request.
-	Resets func(ctx context.Context, username, address string) ([]social.MailMessage, error)
-	Now    func() time.Time
-	Log    *slog.Logger
+	Now     func() time.Time
+	Log     *slog.Logger
 }
 
 // Service sends e-mail. It is safe for concurrent use.
@@ -154,7 +152,7 @@ func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
 	return s.keep(t)
 }
 
-// SendReset queues a request to send the messages that Config.Resets returns. That is called later,
+// SendReset queues a request to send the messages that Worker.Resets returns. That is called later,
 // so the caller cannot tell whether there are any. The languages of the request come before the account's.
 func (s *Service) SendReset(ctx context.Context, username, address string) error {
 	return s.submit(ctx, task{Username: username, Address: address, Languages: social.RequestLanguages(ctx)})
@@ -169,7 +167,7 @@ func (s *Service) submit(ctx context.Context, t task) error {
 	return s.keep(t)
 }
 
-// keep leaves a task to this node's Run.
+// keep leaves a task to this node's Worker.Run.
 func (s *Service) keep(t task) error {
 	select {
 	case s.local <- t:
@@ -195,8 +193,15 @@ func (s *Service) enqueue(ctx context.Context, t task, once string) error {
 	return err
 }
 
+// Worker sends what a Service has queued. It is separate, since the accounts queue mail, and also write some of it.
+type Worker struct {
+	*Service
+	// Resets returns the messages to send for a SendReset request.
+	Resets func(ctx context.Context, username, address string) ([]social.MailMessage, error)
+}
+
 // Work runs a job from social.MailQueue.
-func (s *Service) Work(ctx context.Context, _ social.Identity, job social.LeasedJob) (any, error) {
+func (s Worker) Work(ctx context.Context, _ social.Identity, job social.LeasedJob) (any, error) {
 	t, err := s.decrypt(job.Payload)
 	switch {
 	case err != nil:
@@ -228,7 +233,7 @@ func (s *Service) decrypt(payload json.RawMessage) (t task, _ error) {
 
 // Run handles the tasks that were left to this node, until ctx ends. Failed tasks are added to
 // the job queue.
-func (s *Service) Run(ctx context.Context) {
+func (s Worker) Run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -241,7 +246,7 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-func (s *Service) try(ctx context.Context, t task) error {
+func (s Worker) try(ctx context.Context, t task) error {
 	attempt, cancel := context.WithTimeout(ctx, attemptTime)
 	defer cancel()
 	err := s.do(attempt, t, func(m task) error { return s.try(ctx, m) })
@@ -254,11 +259,11 @@ func (s *Service) try(ctx context.Context, t task) error {
 }
 
 // do sends the message of a task, or passes each message of a reset to next.
-func (s *Service) do(ctx context.Context, t task, next func(task) error) error {
+func (s Worker) do(ctx context.Context, t task, next func(task) error) error {
 	if t.Message != nil {
 		return s.deliver(ctx, t.ID, *t.Message)
 	}
-	messages, err := s.cfg.Resets(ctx, t.Username, t.Address)
+	messages, err := s.Resets(ctx, t.Username, t.Address)
 	for _, m := range messages {
 		m.Languages = t.Languages.Then(m.Languages)
 		err = errors.Join(err, next(task{ID: t.ID + "." + m.Username, At: t.At, Message: &m}))

@@ -28,7 +28,7 @@ import (
 
 // fixture is a service with its job queue and its SMTP server.
 type fixture struct {
-	*mail.Service
+	mail.Worker
 	jobs []social.NewJob
 
 	replies  map[string]string // overrides the replies, by command; "" hangs up
@@ -73,7 +73,7 @@ func (w *fixture) serve(conn net.Conn) {
 func (w *fixture) open(cfg mail.Config) (err error) {
 	cfg.Server, cfg.From = cmp.Or(cfg.Server, "smtp://localhost"), cmp.Or(cfg.From, "Town <hello@example.org>")
 	cfg.Secrets, cfg.Jobs, cfg.Now, cfg.Log = secrets.NewKeyring(secrets.Secret{1}), w, time.Now, slog.New(slog.DiscardHandler)
-	cfg.Resets = func(_ context.Context, _, address string) ([]social.MailMessage, error) {
+	w.Resets = func(_ context.Context, _, address string) ([]social.MailMessage, error) {
 		return []social.MailMessage{{Template: social.MailReset, To: address, Username: "ada"}, {Template: social.MailReset, To: address, Username: "bob"}}, nil
 	}
 	cfg.Dial = func(context.Context, string, string) (net.Conn, error) {

@@ -15,7 +15,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -40,6 +39,8 @@ type Config struct {
 	MaxBytes int64
 	// MaxPixels is the maximum number of pixels in an image; 0 means 50 million.
 	MaxPixels int
+	// Purges is shared with Files. Nil means a copy of its own.
+	Purges *Purges
 	// Converter is the command for HEIC and AVIF: see pictures.New.
 	Converter []string
 	// FFmpeg is the path of ffmpeg. Without it, videos get no preview, and are not converted.
@@ -71,7 +72,7 @@ type Service struct {
 	ffmpeg    *semaphore.Weighted // one runs at a time
 	downloads downloads
 	cache     diskCache
-	purges    atomic.Pointer[purges]
+	*Purges
 	// These watch the converters.
 	videos, images *tasks.Watch
 }
@@ -87,8 +88,12 @@ func New(cfg Config) *Service {
 	if cfg.MaxPixels == 0 {
 		cfg.MaxPixels = 50_000_000
 	}
+	if cfg.Purges == nil {
+		cfg.Purges = NewPurges(cfg.Rows)
+	}
 	s := &Service{
-		cfg: cfg, processor: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1),
+		Purges: cfg.Purges,
+		cfg:    cfg, processor: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1),
 		cache: diskCache{dir: cfg.Remote.Dir, limit: cfg.Remote.CacheBytes},
 	}
 	s.videos = tasks.NewWatch(tasks.WatchConfig{Name: VideoTaskName, Probe: s.probeFFmpeg, Memory: time.Hour})

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"grapevine/services/platform/consistency"
@@ -29,7 +30,16 @@ const (
 
 var errPurged = social.InvalidField("file", "is not allowed in this community")
 
-// purges is a node's copy of the rows of schema.Purged.
+// Purges is a node's copy of the rows of schema.Purged. It is safe for concurrent use.
+type Purges struct {
+	rows   store.Rows
+	purges atomic.Pointer[purges]
+}
+
+// NewPurges returns a copy that is still empty.
+func NewPurges(rows store.Rows) *Purges { return &Purges{rows: rows} }
+
+// purges is one version of the copy.
 type purges struct {
 	version string
 	names   map[string]purgeKind
@@ -45,7 +55,7 @@ const (
 	byPlan purgeKind = "\x01"
 )
 
-func (s *Service) isPurged(names ...string) bool {
+func (s *Purges) isPurged(names ...string) bool {
 	known := s.purges.Load()
 	return known != nil && slices.ContainsFunc(names, func(name string) bool {
 		_, isPurged := known.names[name]
@@ -54,21 +64,21 @@ func (s *Service) isPurged(names ...string) bool {
 }
 
 // isPurgedCopy reports whether a file must not be in the cache.
-func (s *Service) isPurgedCopy(name string, m schema.Medium) bool {
+func (s *Purges) isPurgedCopy(name string, m schema.Medium) bool {
 	return s.isPurged(append(strings.Fields(m.Hashes), strings.TrimSuffix(name, renditionSuffix))...)
 }
 
 // isPurgedFile reports whether a file must not be served although it has a row.
-func (s *Service) isPurgedFile(id string, m schema.Medium) bool {
+func (s *Purges) isPurgedFile(id string, m schema.Medium) bool {
 	return s.isPurged(id) || slices.ContainsFunc(strings.Fields(m.Hashes), s.hidesCopies)
 }
 
-func (s *Service) hidesCopies(hash string) bool {
+func (s *Purges) hidesCopies(hash string) bool {
 	return s.isPurged(hash) && s.purges.Load().names[hash] == byHashes
 }
 
 // Purged returns the function that reports whether any of some hashes is purged. It first looks for new purges.
-func (s *Service) Purged(ctx context.Context) func(hashes ...string) bool {
+func (s *Purges) Purged(ctx context.Context) func(hashes ...string) bool {
 	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
 	defer cancel()
 	_ = s.readPurges(ctx) // otherwise the known ones apply
@@ -112,9 +122,9 @@ func (s *Service) Purge(ctx context.Context, h schema.FileHashes) error {
 }
 
 // readPurges brings this node's copy up to date. It only ever grows, so a replica that lags undoes nothing.
-func (s *Service) readPurges(ctx context.Context) error {
+func (s *Purges) readPurges(ctx context.Context) error {
 	known := s.purges.Load()
-	last, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.LastPurge()})
+	last, err := s.rows.GetMany(ctx, []store.Key{schema.LastPurge()})
 	if err != nil || !last[0].Exists() || known != nil && known.version == fmt.Sprint(last[0].Births) {
 		return err
 	}
@@ -124,7 +134,7 @@ func (s *Service) readPurges(ctx context.Context) error {
 	}
 	ctx = consistency.Everyone(ctx) // the owner that had the version has them too
 	for r, more := schema.Of(schema.FamilyPurged, social.Operators, "", false, purgeRows), true; more; {
-		page, err := s.cfg.Rows.Scan(ctx, r)
+		page, err := s.rows.Scan(ctx, r)
 		if err != nil {
 			return fmt.Errorf("read the purges: %w", err)
 		}

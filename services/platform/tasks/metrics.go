@@ -21,7 +21,8 @@ func (*Runner) Describe(out chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector.
 func (r *Runner) Collect(out chan<- prometheus.Metric) {
 	for _, s := range r.Status() {
-		out <- prometheus.MustNewConstMetric(successDesc, prometheus.GaugeValue, float64(max(s.LastSuccess.Unix(), 0)), s.Name)
+		succeeded := float64(max(s.LastSuccess.Unix(), 0))
+		out <- prometheus.MustNewConstMetric(successDesc, prometheus.GaugeValue, succeeded, s.Name)
 		out <- prometheus.MustNewConstMetric(failuresDesc, prometheus.CounterValue, float64(s.Failures), s.Name)
 		out <- prometheus.MustNewConstMetric(busyDesc, prometheus.CounterValue, s.Busy.Seconds(), s.Name)
 	}

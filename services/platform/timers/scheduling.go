@@ -60,7 +60,8 @@ func (a *activity) lastError(timer store.Key) error {
 	return a.failed[timer].err
 }
 
-// keepFailures forgets the other failures that are old enough to retry: their timers are gone, or another node leads them.
+// keepFailures forgets the other failures that are old enough to retry: their timers are gone, or another
+// node leads them.
 func (a *activity) keepFailures(of map[store.Key]bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
