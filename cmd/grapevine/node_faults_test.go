@@ -83,6 +83,7 @@ type ownReport struct {
 	Health  client.Health `json:"health"`
 	Load    client.Load   `json:"load"`
 	Cluster string        `json:"cluster"`
+	Whole   []byte        `json:"whole"`
 }
 
 // misreport makes a node change the report that it sends to other nodes.

@@ -51,6 +51,14 @@ var codesOfProblems = map[string]finding.Code{
 	"links depend on the node":                 finding.PublicURLsDiffer,
 	"other servers know this community as":     finding.WrongDomain,
 	"the task fire_timers keeps failing":       finding.TaskFailing,
+	"file blocks are missing on all nodes":     finding.BlocksLost,
+	"of disk space left":                       finding.DiskLow,
+	"ffmpeg is not installed":                  finding.NoFFmpeg,
+	"a complete copy of 8 partitions":          finding.NoStorage,
+	"a complete copy of 1 partition":           finding.PartitionsUnavailable,
+	"joined after it began":                    finding.RotationAwaitsNewNode,
+	"cannot save the cluster's secrets":        finding.SecretsUnsaved,
+	"still has the old secret":                 finding.SecretFileOutdated,
 	"is overdue":                               finding.TaskOverdue,
 	"push messages to several members":         finding.PushFailing,
 	"the converter for HEIC":                   finding.ConverterFailing,
@@ -72,6 +80,8 @@ var followedElsewhere = map[finding.Code]string{
 	finding.FederationBlocked:     "TestDoctorNamesWhatKeepsOtherServersOut",
 	finding.ProxyRewritesHost:     "TestDoctorNamesWhatKeepsOtherServersOut",
 	finding.ProxyChangesRequests:  "TestDoctorNamesWhatKeepsOtherServersOut",
+	finding.AddressTranslated:     "TestANodeBehindANATUsesTheAddressThatItsPeersSeeOrSaysWhatToSet",
+	finding.OwnersUnreachable:     "TestANodeThatReachesNoOwnerSaysSoUntilTheNetworkIsFixed",
 	finding.NodeTooOld:            "TestAnUpgradedClusterRefusesAnOldNodeUntilItIsUpgraded",
 	finding.FoundedByMistake:      "TestANodeWithAccountsInAClusterOfItsOwnJoinsAsAdvised",
 	finding.DiskSlow:              "TestSlowSyncsEndOnceNothingElseUsesTheDisk",
@@ -97,8 +107,8 @@ var followedElsewhere = map[finding.Code]string{
 func TestEveryFindingHasATestOfItsAdvice(t *testing.T) {
 	t.Parallel()
 	var tests strings.Builder
-	for _, pattern := range []string{"*_test.go", "../../node/*_test.go", "../../node/*/*_test.go"} {
-		for _, file := range testenv.Must(filepath.Glob(pattern)) {
+	for _, dir := range []string{".", "../../node", "../../node/*", "../../p2p/swim"} {
+		for _, file := range testenv.Must(filepath.Glob(dir + "/*_test.go")) {
 			tests.Write(testenv.Must(os.ReadFile(file)))
 		}
 	}

@@ -1,7 +1,11 @@
 package main
 
 import (
+	"context"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -11,9 +15,12 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/node/ops/health"
+	"grapevine/node/rotation"
 	"grapevine/p2p"
+	"grapevine/services/platform/secrets"
 	"grapevine/store/memdb"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 // These problems need a rare fault of the network, or one of node_faults_test.go.
@@ -255,5 +262,119 @@ func TestAQueriedNodeInItsOwnClusterJoinsItsPeersWithAnEmptyDisk(t *testing.T) {
 			hasJoined.Store(true)
 			s.restart(0, a.flag("--join"))
 		})
+	})
+}
+
+// restartSaving restarts the second node with other ways to save its secrets.
+func restartSaving(s *simulatedSite, saving rotation.Config) {
+	s.restartWith(1, func(_ *config.Config, deps *node.Deps) {
+		saving.Secret = deps.Secret
+		deps.Keeper = testenv.Must(rotation.Open(saving))
+	})
+}
+
+const newSecret = "abababababababababababababababababababababababababababababababab"
+
+// beginRotation does not wait for its end.
+func beginRotation(s *simulatedSite) {
+	ctx, cancel := context.WithTimeout(s.T.Context(), 10*time.Second)
+	defer cancel()
+	if _, err := s.Operator().RotateSecret(ctx, client.NewSecret{Secret: newSecret}); err == nil {
+		useNewSecret(s)
+	}
+}
+
+func useNewSecret(s *simulatedSite) {
+	s.Succeeds(os.WriteFile(filepath.Join(s.dir, "secret"), []byte(newSecret), 0o600))
+}
+
+func rareProblems() []problem {
+	const public = "--public-url=https://social.example.org"
+	var lacksPartition, cannotSave, cannotInstall atomic.Bool
+	unless := func(fails *atomic.Bool) error {
+		if fails.Load() {
+			return os.ErrPermission
+		}
+		return nil
+	}
+	return []problem{
+		{"of disk space left", 2, func(s *simulatedSite) {
+			s.restartWith(1, func(_ *config.Config, deps *node.Deps) { deps.Engine = smallDisk{s.Nodes[1].DB, 1 << 30} })
+		}, func(s *simulatedSite, a advice) {
+			a.has("enlarge it")
+			s.restart(1)
+		}},
+		{"ffmpeg is not installed", 1, func(s *simulatedSite) {
+			s.restartWith(0, func(cfg *config.Config, _ *node.Deps) { cfg.FFmpeg = "" }, public)
+		}, func(s *simulatedSite, a advice) {
+			a.has("install ffmpeg").has("restart")
+			s.restartWith(0, func(cfg *config.Config, _ *node.Deps) { cfg.FFmpeg = "ffmpeg" }, public)
+		}},
+		{"a complete copy of 8 partitions", 1, func(s *simulatedSite) {
+			s.emptyDisk(0)
+			s.restart(0, "--weight=0")
+		}, func(s *simulatedSite, a advice) {
+			a.has("with a --weight")
+			s.restart(0, "--weight=100")
+		}},
+		{"a complete copy of 1 partition", 2, func(s *simulatedSite) {
+			s.restart(0, "--weight=0")
+			time.Sleep(time.Minute)
+			lacksPartition.Store(true)
+			s.restartWith(1, misreport(func(r *ownReport) {
+				if lacksPartition.Load() {
+					r.Whole[0] &^= 1
+				}
+			}))
+		}, func(_ *simulatedSite, a advice) {
+			a.has("bring back")
+			lacksPartition.Store(false)
+		}},
+		{"joined after it began", 3, func(s *simulatedSite) {
+			s.Net.Pause("node-c")
+			beginRotation(s)
+			s.Add()
+			time.Sleep(30 * time.Second)
+			s.Net.Resume("node-c")
+			s.Settle()
+		}, func(s *simulatedSite, a advice) {
+			a.has("secret rotate").run("forget")
+			useNewSecret(s)
+		}},
+		{"cannot save the cluster's secrets", 2, func(s *simulatedSite) {
+			restartSaving(s, rotation.Config{Save: func([]byte) error { return unless(&cannotSave) }})
+			cannotSave.Store(true)
+			beginRotation(s)
+		}, func(s *simulatedSite, a advice) {
+			a.has("fix the permissions")
+			cannotSave.Store(false)
+			useNewSecret(s)
+		}},
+		{"still has the old secret", 2, func(s *simulatedSite) {
+			restartSaving(s, rotation.Config{Install: func(secrets.Secret) error { return unless(&cannotInstall) }})
+			cannotInstall.Store(true)
+			beginRotation(s)
+		}, func(_ *simulatedSite, a advice) {
+			a.has("put the new secret into that file")
+			cannotInstall.Store(false)
+		}},
+	}
+}
+
+func TestANodeThatReachesNoOwnerSaysSoUntilTheNetworkIsFixed(t *testing.T) {
+	onNodes(t, 3, func(s *simulatedSite) {
+		s.restart(0, "--weight=0")
+		time.Sleep(time.Minute)
+		ada := s.SignUp(0, "ada")
+		s.Post(0, ada, "before")
+		heal := s.Split()
+		s.Do(0, ada, "POST", "/v1/posts", map[string]any{"text": "meanwhile"}, nil)
+		problems := testenv.Must(s.Operator().Health(s.T.Context())).Problems
+		i := slices.IndexFunc(problems, func(p client.HealthProblem) bool { return p.Code == "owners_unreachable" })
+		if i < 0 || !strings.Contains(problems[i].Do, "fix the network") {
+			s.T.Fatalf("its problems are %+v", problems)
+		}
+		heal()
+		s.awaitOutput("status", "Healthy")
 	})
 }

@@ -296,7 +296,7 @@ func TestANodeThatIsDownIsShownWithWhatItOwns(t *testing.T) {
 		s.awaitOutput("status", "is down or cut off")
 		out, _ := s.try("status")
 		isItsRow := func(line string) bool {
-			return strings.HasPrefix(strings.Join(strings.Fields(line), " "), "node-c no answer no active - "+owned+" ? ? ? ")
+			return strings.HasPrefix(strings.Join(strings.Fields(line), " "), "node-c no answer NO active - "+owned+" ? ? ? ")
 		}
 		if !slices.ContainsFunc(strings.Split(out, "\n"), isItsRow) {
 			s.T.Errorf("node-c owns %s partitions, but status says:\n%s", owned, out)

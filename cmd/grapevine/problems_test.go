@@ -334,7 +334,7 @@ func settingProblems() []problem {
 }
 
 func allProblems() []problem {
-	return slices.Concat(membershipProblems(), storageProblems(), settingProblems(), serviceProblems())
+	return slices.Concat(membershipProblems(), storageProblems(), settingProblems(), serviceProblems(), rareProblems())
 }
 
 // awaitDoctor runs doctor until its findings satisfy a condition.

@@ -17,7 +17,7 @@ const recordFile = "founding.json"
 
 // clusterFiles are the parts of a data directory that belong to one cluster.
 var clusterFiles = []string{
-	"store", "blocks", "search", "history", "members-only", "rules.json", "keyring", "roster.json",
+	"store", "blocks", "search", "history", "members-only", "rules.json", "keyring", "roster.json", "sweeps.json",
 }
 
 // record is what a node remembers of how it got its cluster. A directory of an earlier release has

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/content/media"
+	"grapevine/services/content/media/recordings"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
@@ -32,5 +33,15 @@ func TestAnInterruptedConversionIsRetriedForADay(t *testing.T) {
 		if !bytes.Contains(w.load(timer.Subject, false), []byte(codec)) {
 			t.Errorf("after %s, the video is not in %s", wait, codec)
 		}
+	}
+}
+
+func TestTheProbeOfFFmpegPassesOnlyWithAWorkingOne(t *testing.T) {
+	t.Parallel()
+	if err := recordings.TryEncoder(t.Context(), testenv.Program(t, "ffmpeg")); err != nil {
+		t.Error(err)
+	}
+	if recordings.TryEncoder(t.Context(), filepath.Join(t.TempDir(), "gone")) == nil {
+		t.Error("a program that is missing passes")
 	}
 }

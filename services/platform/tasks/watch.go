@@ -115,38 +115,43 @@ func (w *Watch) Task() Task {
 }
 
 func (w *Watch) check(ctx context.Context) error {
-	w.mu.Lock()
-	e := w.current
-	w.mu.Unlock()
+	e := w.underCurrentSettings(ctx)
 	if e == nil {
 		return nil
 	}
-	isOver := w.hasOtherSettings(ctx, e)
-	if !isOver && w.cfg.Probe != nil {
+	if w.cfg.Probe != nil {
 		if err := w.cfg.Probe(ctx); err != nil {
 			e.probeFailed = true
 			return flatten(err)
 		}
-		isOver = e.probeFailed
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	hasRecovered := e.probeFailed
 	isStale := time.Since(e.at) >= w.cfg.Memory // as is one without a counted failure
-	if w.current == e && (isOver || isStale) {
+	if w.current == e && (hasRecovered || isStale) {
 		w.current = nil
 	}
 	return flatten(w.blame())
 }
 
-func (w *Watch) hasOtherSettings(ctx context.Context, e *episode) bool {
-	if w.cfg.Settings == nil {
-		return false
+// underCurrentSettings returns the episode, or nil. If the settings have changed, what has failed before does not
+// count, and only the probe decides.
+func (w *Watch) underCurrentSettings(ctx context.Context) *episode {
+	w.mu.Lock()
+	e := w.current
+	w.mu.Unlock()
+	if e == nil || w.cfg.Settings == nil {
+		return e
 	}
 	now := w.cfg.Settings(ctx)
-	if e.settings == nil {
-		e.settings = &now
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if e.settings != nil && *e.settings != now {
+		*e = episode{}
 	}
-	return now != *e.settings
+	e.settings = &now
+	return e
 }
 
 // outsideError hides the causes of an error from the Runner, which would blame a timeout on unreachable nodes.
