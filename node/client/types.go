@@ -99,6 +99,8 @@ type (
 	ApplicationKey    = social.ApplicationKey
 	NewApplicationKey = social.NewApplicationKey
 	KeyRevocation     = social.KeyRevocation
+	ApplicationLogin  = social.ApplicationLogin
+	ApplicationUser   = social.ApplicationUser
 
 	Job           = social.Job
 	NewJob        = social.NewJob

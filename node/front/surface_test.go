@@ -18,7 +18,9 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 var (
@@ -35,6 +37,7 @@ type surface struct {
 	ada, bob *simcluster.Account
 	names    int
 	post     string
+	key      string      // of an application
 	sent     map[int]int // requests by status
 }
 
@@ -85,6 +88,8 @@ func (f *surface) accounts() {
 	f.names += 2
 	f.ada, f.bob = f.SignUp(0, fmt.Sprint("ada", f.names)), f.SignUp(0, fmt.Sprint("bob", f.names))
 	f.post = f.Simulation.Post(0, f.ada, "a #grape")
+	n := social.NewApplicationKey{Application: fmt.Sprint("app", f.names), Accounts: true}
+	f.key = testenv.Must(f.Operator().CreateApplicationKey(f.T.Context(), n)).Key
 }
 
 // resetRules reverts the community rules that earlier requests have set.
@@ -180,6 +185,9 @@ func (f *surface) valid(op *apiOperation) attempt {
 		}
 	}
 	for _, need := range op.Security {
+		if need["application"] != nil && len(op.Security) == 1 {
+			a.header.Set("Authorization", "Bearer "+f.key)
+		}
 		if need["account"] != nil {
 			a.header.Set("Authorization", "Bearer "+f.ada.Session.Token)
 		}

@@ -151,6 +151,10 @@ var rules = map[string]rule{
 	"add-to-list": {id: "others' lists", user: "ada"}, "remove-from-list": {id: "others' lists", user: "ada"},
 
 	"list-application-keys": {}, "create-application-key": {body: `{"application":"x"}`}, "revoke-application-keys": {body: `{"application":"x"}`},
+	"log-in-application-user":  {body: `{"external_id":"ada","username":"ada"}`},
+	"log-out-application-user": {body: `{"external_id":"ada"}`},
+	"delete-application-user":  {body: `{"external_id":"ada"}`},
+
 	"list-access": {}, "enable-access": {}, "list-access-keys": {}, "create-access-key": {user: others}, "revoke-access-key": {user: others},
 
 	"list-webhooks": {}, "get-webhook": {id: "webhooks"}, "list-webhook-deliveries": {id: "webhooks"},

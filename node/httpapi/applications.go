@@ -25,7 +25,9 @@ func (a *api) applicationRoutes() {
 	tags := []string{"changes"}
 	register(a, operator, huma.Operation{
 		OperationID: "create-application-key", Method: http.MethodPost, Path: path, Tags: tags, DefaultStatus: http.StatusCreated,
-		Summary: "Create an application key for the change feed; it is shown only once", Errors: []int{http.StatusInsufficientStorage},
+		Summary:     "Create an application key; it is shown only once",
+		Description: "It reads the change feed. With `accounts`, it can also call POST /v1/application/sessions.",
+		Errors:      []int{http.StatusConflict, http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body social.NewApplicationKey }) (*bodyReply[social.ApplicationKey], error) {
 		return with(a.Applications.Create(ctx, in.Body))
 	})
@@ -38,10 +40,50 @@ func (a *api) applicationRoutes() {
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "revoke-application-keys", Method: http.MethodPost, Path: path + "/revoke", Tags: tags,
-		Summary:     "Revoke a key, or all keys of an application, on all nodes",
-		Description: "Streams that use a revoked key receive no more data and close within a second. The response lists the known keys that were revoked.",
-		Errors:      []int{http.StatusNotFound, http.StatusInsufficientStorage},
+		Summary: "Revoke a key, or all keys of an application, on all nodes",
+		Description: "Streams that use a revoked key receive no more data and close within a second. " +
+			"The logins that it has made end. The response lists the known keys that were revoked.",
+		Errors: []int{http.StatusNotFound, http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body social.KeyRevocation }) (*pageReply[social.ApplicationKey], error) {
 		return whole(a.Applications.Revoke(ctx, in.Body))
+	})
+}
+
+// applicationUserRoutes registers the routes with which an application's server acts for its own users. An external ID
+// is in the body, because it can have any character and should stay out of proxies' logs.
+func (a *api) applicationUserRoutes() {
+	const needsKey = "It needs an application key with `accounts`. "
+	tags := []string{"sessions"}
+	register(a, applicationOnly.with(writesNothing), huma.Operation{
+		OperationID: "log-in-application-user", Method: http.MethodPost, Path: "/v1/application/sessions", Tags: tags,
+		Summary: "Log in a user of your own application", DefaultStatus: http.StatusCreated,
+		Description: needsKey + "The first call for an `external_id` creates an account without a password, " +
+			"whatever the rules for sign-ups, or returns 409 if the `username` is taken. Later calls log in to that " +
+			"account, so a call is safe to repeat. A suspended account gets a 403. The login ends when the key is " +
+			"revoked or expires.",
+		Errors: []int{
+			http.StatusForbidden, http.StatusConflict, http.StatusTooManyRequests, http.StatusInsufficientStorage,
+		},
+	}, func(ctx context.Context, in *struct{ Body social.ApplicationLogin }) (*sessionReply, error) {
+		x := exchangeOf(ctx)
+		s, err := a.Users.LogInFor(ctx, x.key.Describe(), in.Body)
+		x.isMember = err == nil
+		return &sessionReply{s}, err
+	})
+	register(a, applicationOnly, huma.Operation{
+		OperationID: "log-out-application-user", Method: http.MethodPost, Path: "/v1/application/sessions/revoke",
+		Summary: "End all logins of a user of your own application", Tags: tags, DefaultStatus: http.StatusNoContent,
+		Description: needsKey + "An `external_id` without an account gets a 404.", Errors: []int{http.StatusNotFound},
+	}, func(ctx context.Context, in *struct{ Body social.ApplicationUser }) (*struct{}, error) {
+		return nil, a.Users.LogOutFor(ctx, exchangeOf(ctx).key.Describe(), in.Body.ExternalID)
+	})
+	register(a, applicationOnly, huma.Operation{
+		OperationID: "delete-application-user", Method: http.MethodPost, Path: "/v1/application/accounts/delete",
+		Summary: "Delete the account of a user of your own application", Tags: []string{"users"},
+		Description: needsKey + "An `external_id` without an account gets a 404. " +
+			"Its next login creates a new account, unless this one was suspended.",
+		DefaultStatus: http.StatusNoContent, Errors: []int{http.StatusNotFound},
+	}, func(ctx context.Context, in *struct{ Body social.ApplicationUser }) (*struct{}, error) {
+		return nil, a.Users.DeleteFor(ctx, exchangeOf(ctx).key.Describe(), in.Body.ExternalID)
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
+	"grapevine/services/integrations/changes"
 	"grapevine/services/social"
 )
 
@@ -23,6 +24,7 @@ const (
 	worker                          // like account, but also accepts a worker token for its queue
 	operator                        // needs the operator token
 	application                     // like operator, but also accepts an application key
+	applicationOnly                 // needs an application key
 )
 
 // authenticate returns the middleware that checks the token of a request.
@@ -65,6 +67,9 @@ func (x *exchange) authorize(need access) error {
 	token, err := x.Token()
 	switch {
 	case err != nil:
+	case need == applicationOnly && !changes.IsKey(token):
+		return gateway.NewError(gateway.Unauthorized, "Authorization",
+			"must be an application key; create one with `grapevine applications create NAME --accounts`")
 	case strings.HasPrefix(token, social.WorkerTokenPrefix):
 		if need != worker {
 			return gateway.NewError(gateway.Unauthorized, "Authorization", "a worker token can only lease and finish the jobs of its queue; use a login token")
@@ -77,7 +82,7 @@ func (x *exchange) authorize(need access) error {
 		return gateway.NewError(gateway.Unauthorized, "Authorization", "not the operator token of this cluster; `grapevine token --secret-file FILE` prints it")
 	case social.IsClientToken(token) && need != application:
 		return x.authorizeApp(need, token)
-	case need == application:
+	case need == application || need == applicationOnly:
 		x.key, err = x.api.Applications.Authenticate(x.Request.Context(), token)
 	default:
 		x.who, err = x.Authenticate()

@@ -135,6 +135,20 @@ func (f fakeApplications) Revoke(ctx context.Context, _ social.KeyRevocation) ([
 	return f.List(ctx)
 }
 
+func (f fakeUsers) LogInFor(
+	ctx context.Context, _ social.ApplicationKey, in social.ApplicationLogin,
+) (social.Session, error) {
+	return f.LogIn(ctx, in.Username, "correct horse", in.Code, in.Device)
+}
+
+func (f fakeUsers) LogOutFor(ctx context.Context, _ social.ApplicationKey, _ string) error {
+	return f.write(ctx, social.Identity{})
+}
+
+func (f fakeUsers) DeleteFor(ctx context.Context, _ social.ApplicationKey, _ string) error {
+	return f.write(ctx, social.Identity{})
+}
+
 func TestApplicationKeyIsValidOnlyForChangeFeed(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)

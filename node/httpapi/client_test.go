@@ -54,6 +54,12 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			revoked, err3 := op.RevokeApplicationKeys(ctx, client.KeyRevocation{ID: made.ID})
 			return got(errors.Join(err1, err2, err3), made.ID == "0a1b" && len(listed.Items) == 1 && len(revoked.Items) == 1)
 		},
+		"an application's users": func() error {
+			app := c.With(client.WithToken("gvapp_false"))
+			s, err := app.LogInApplicationUser(ctx, client.ApplicationLogin{ExternalID: "7", Username: "alice"})
+			err = errors.Join(err, app.LogOutApplicationUser(ctx, "7"), app.DeleteApplicationUser(ctx, "7"))
+			return got(err, s.Token == aliceToken)
+		},
 		"LogOut": func() error { return c.LogOut(ctx) },
 		"LogInAs": func() error {
 			_, err := c.LogInAs(ctx, client.Login{Username: "alice", Password: "correct horse", Device: "a phone"})

@@ -184,6 +184,8 @@ func docsAccess(op *huma.Operation) string {
 			return "Requires the operator token."
 		case need["account"] != nil:
 			return "Requires an account's token."
+		case need["application"] != nil:
+			return "Requires an application key."
 		}
 	}
 	panic("who may call " + op.OperationID + " is not declared")

@@ -21,7 +21,7 @@ type exchange struct {
 	api *api
 	r   *http.Request // Exchange.Request
 	who social.Identity
-	key changes.Key // of the application that reads the change feed; zero for an operator
+	key changes.Key // of the application that makes the request; zero for an operator
 
 	isMember   bool // the client has proved an account, although the route does not set who
 	signs      bool // the body is JSON whose media URLs need signatures

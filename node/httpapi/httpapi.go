@@ -177,6 +177,7 @@ func (a *api) routes() {
 	a.changeRoutes()
 	a.groupRoutes()
 	a.applicationRoutes()
+	a.applicationUserRoutes()
 	a.exportRoutes()
 	a.listRoutes()
 	a.notificationRoutes()

@@ -107,6 +107,9 @@ func (o documented) success() int {
 // authorize adds the token that the operation needs, if any.
 func (o documented) authorize(r *http.Request) {
 	for _, need := range o.Security {
+		if _, ok := need["application"]; ok && len(o.Security) == 1 {
+			r.Header.Set("Authorization", "Bearer gvapp_false")
+		}
 		if _, ok := need["account"]; ok {
 			r.Header.Set("Authorization", "Bearer "+aliceToken)
 		}
@@ -155,6 +158,9 @@ var bodies = map[string]any{
 	"acknowledge-changes":          client.Acknowledged{Cursor: "A"},
 	"create-application-key":       social.NewApplicationKey{Application: "warehouse"},
 	"revoke-application-keys":      social.KeyRevocation{ID: "0a1b"},
+	"log-in-application-user":      social.ApplicationLogin{ExternalID: "1", Username: "alice"},
+	"log-out-application-user":     social.ApplicationUser{ExternalID: "1"},
+	"delete-application-user":      social.ApplicationUser{ExternalID: "1"},
 	"create-webhook":               client.NewWebhook{URL: "https://example.com/hook", Events: []string{"like"}},
 	"update-webhook":               social.WebhookPatch{},
 	"add-job":                      client.NewJob{Payload: json.RawMessage(`{"a":1}`)},

@@ -267,6 +267,8 @@ func describe(op *huma.Operation, rt route) {
 		op.Security = []map[string][]string{{"operator": {}}}
 	case application:
 		op.Security = []map[string][]string{{"operator": {}}, {"application": {}}}
+	case applicationOnly:
+		op.Security = []map[string][]string{{"application": {}}}
 	case anyone:
 		if op.Security == nil {
 			op.Security = []map[string][]string{{}}

@@ -13,6 +13,7 @@ func TestTheTableOfRoutesIsCurrent(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
 	names := strings.Fields("anyone visitor visitorOrOperator account accountOrOperator worker operator application")
+	names = append(names, "applicationOnly")
 	table := routetable.Table{Front: a}
 	for pattern, rt := range a.declared {
 		_, path, hasMethod := strings.Cut(pattern, " ")

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -35,8 +36,8 @@ func documentScope(op *huma.Operation, rt route) {
 	if rt.scope == noApps {
 		note = "Not available to OAuth apps."
 	}
-	if takesAccounts := rt.need != anyone && rt.need != operator && rt.need != application; takesAccounts &&
-		rt.scope != anyScope {
+	takesAccounts := !slices.Contains([]access{anyone, operator, application, applicationOnly}, rt.need)
+	if takesAccounts && rt.scope != anyScope {
 		op.Description = strings.TrimSpace(op.Description + "\n\n" + note)
 		op.Errors = append(op.Errors, gateway.Forbidden.Status)
 	}

@@ -26,6 +26,9 @@ type Users interface {
 	Get(ctx context.Context, ref string) (social.User, error)
 	Update(ctx context.Context, who social.Identity, ref string, in social.UserPatch) (social.User, error)
 	Delete(ctx context.Context, who social.Identity, ref string) error
+	LogInFor(ctx context.Context, key social.ApplicationKey, in social.ApplicationLogin) (social.Session, error)
+	LogOutFor(ctx context.Context, key social.ApplicationKey, externalID string) error
+	DeleteFor(ctx context.Context, key social.ApplicationKey, externalID string) error
 	ConfirmDeletion(ctx context.Context, who social.Identity, ref, password string) error
 	List(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error)
 	// GetMany returns the users with the given ids, in order, omitting those that do not exist.

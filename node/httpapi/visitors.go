@@ -43,7 +43,7 @@ var errBadSignature = &social.Error{Kind: social.Unauthenticated, Field: media.S
 // an account, a worker or an application.
 func (x *exchange) mustProveIdentity(need access) bool {
 	switch need {
-	case account, accountOrOperator, worker, operator, application:
+	case account, accountOrOperator, worker, operator, application, applicationOnly:
 		return true
 	case visitor, visitorOrOperator:
 		token, _ := x.Token() // authorize rejects a malformed header

@@ -29,9 +29,11 @@ const (
 	keys
 	link
 	correction
+	vouching // an application logs its user in
+	managing // it logs that user out, or deletes the account
 )
 
-// way is a route that takes a password or a ticket, which replaces $ in its body.
+// way is a route that takes a password or a ticket, which replaces $ in its body, or else an application key.
 type way struct {
 	use  use
 	body string
@@ -40,6 +42,7 @@ type way struct {
 const (
 	named = `"username":"ada","password":"$"`
 	proof = `"password":"$"`
+	zoe   = `"external_id":"7"`
 )
 
 // ways has a row for every way in.
@@ -62,6 +65,10 @@ var ways = map[string]way{
 	"POST /v1/users/{user}/two-factor/disable":   {confirmation, proof},
 	"PUT /v1/users/{user}/email":                 {confirmation, proof + `,"email":"new@example.org"`},
 	"PUT /v1/users/{user}/password":              {confirmation, `"current_password":"$","new_password":"a new password"`},
+
+	"POST /v1/application/sessions":        {vouching, zoe + `,"username":"zoe"`},
+	"POST /v1/application/sessions/revoke": {managing, zoe},
+	"POST /v1/application/accounts/delete": {managing, zoe},
 }
 
 // withoutRow take a password too, and have tests of their own.
@@ -88,6 +95,27 @@ func ticketBefore(change func(club)) func(club) string {
 		defer change(w)
 		return testenv.Must(w.finish(true, claims{"sub": "1", "auth_time": signintest.MockTime}, nil)).Ticket
 	}
+}
+
+// keyAfter returns the key of an application that has created the account zoe, after a change.
+func keyAfter(change func(backend)) func(club) string {
+	return insteadOfKey(func(w backend) string {
+		change(w)
+		return w.key.Key
+	})
+}
+
+// insteadOfKey returns another token, once an application has created the account zoe.
+func insteadOfKey(token func(backend) string) func(club) string {
+	return func(c club) string {
+		w := newBackend(c.Simulation, "runners")
+		w.Tokens["zoe"] = w.session(0, "7", "zoe").Token
+		return token(w)
+	}
+}
+
+func everyUseOfAKey(reason string) map[use]string {
+	return map[use]string{vouching: reason, managing: reason}
 }
 
 func everyUse(reason string) map[use]string {
@@ -158,6 +186,46 @@ var guards = map[string]guard{
 		}),
 		map[use]string{login: "wrong", link: "wrong", keys: "wrong", lockedOut: "wrong", correction: "wrong"},
 	},
+	"a revoked key": {
+		keyAfter(func(w backend) { w.revoke(client.KeyRevocation{ID: w.key.ID}) }), everyUseOfAKey("revoked"),
+	},
+	"a key without accounts": {
+		insteadOfKey(func(w backend) string {
+			n := client.NewApplicationKey{Application: "runners"}
+			return testenv.Must(w.Operator().CreateApplicationKey(w.T.Context(), n)).Key
+		}),
+		everyUseOfAKey("only reads the change feed"),
+	},
+	"a key of another application": {
+		insteadOfKey(func(w backend) string { return newBackend(w.Simulation, "cyclists").key.Key }),
+		map[use]string{vouching: "is taken", managing: "has no account"},
+	},
+	"the operator token instead of a key": {
+		insteadOfKey(func(w backend) string { return w.Tokens["operator"] }),
+		everyUseOfAKey("must be an application key"),
+	},
+	"a login instead of a key": {
+		insteadOfKey(func(w backend) string { return w.Tokens["zoe"] }), everyUseOfAKey("must be an application key"),
+	},
+	"an OAuth app's token instead of a key": {
+		insteadOfKey(func(w backend) string {
+			return registerOAuthApp(w.Simulation).token("", "/oauth/token", "grant_type", "client_credentials")
+		}),
+		everyUseOfAKey("must be an application key"),
+	},
+	"a suspension of an application's user": {
+		keyAfter(func(w backend) { club{Simulation: w.Simulation}.suspend("@zoe") }),
+		map[use]string{vouching: "suspended"},
+	},
+	"a second factor of an application's user": {
+		keyAfter(func(w backend) {
+			w.setPassword("@zoe")
+			owner := w.holding(w.session(0, "7", "zoe").Token, 0)
+			options := testenv.Must(owner.PasskeyOptions(w.T.Context(), simcluster.Password))
+			w.Succeeds(owner.AddPasskey(w.T.Context(), (&signintest.Key{ID: "key", Origin: site}).Create(options)))
+		}),
+		map[use]string{vouching: "two-factor"},
+	},
 	"an expired ticket": {
 		func(w club) string {
 			defer time.Sleep(11 * time.Minute)
@@ -207,6 +275,8 @@ func (w club) try(route string, way way, secret string, app url.Values) string {
 	r, answer := httptest.NewRequest(method, site+path, strings.NewReader(body)), httptest.NewRecorder()
 	if r.Header.Set("Content-Type", "application/"+kind); way.use == confirmation {
 		r.Header.Set("Authorization", "Bearer "+w.Tokens["ada"])
+	} else if way.use == vouching || way.use == managing {
+		r.Header.Set("Authorization", "Bearer "+secret)
 	}
 	w.Nodes[1].Handler().ServeHTTP(answer, r)
 	if asksForCode := strings.Contains(answer.Body.String(), `name="code"`); answer.Code < 400 && !asksForCode {
@@ -237,7 +307,8 @@ func TestEveryWayInHasARow(t *testing.T) {
 		for method, op := range methods {
 			name := strings.TrimPrefix(op.RequestBody.Content["application/json"].Schema.Ref, "#/components/schemas/")
 			members := slices.Collect(maps.Keys(api.Components.Schemas[name].Properties))
-			if slices.ContainsFunc(members, func(m string) bool { return strings.HasSuffix(m, "password") }) {
+			isWayIn := func(m string) bool { return strings.HasSuffix(m, "password") || m == "external_id" }
+			if slices.ContainsFunc(members, isWayIn) {
 				found = append(found, strings.ToUpper(method)+" "+path)
 			}
 		}

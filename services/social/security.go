@@ -65,11 +65,12 @@ const (
 	MailStaff     = "staff"
 )
 
-// ApplicationKey describes a key with which an application reads the change feed.
+// ApplicationKey describes a key with which an application reads the change feed, and perhaps logs its own users in.
 type ApplicationKey struct {
 	ID          string     `json:"id" doc:"Identifies the key. It grants no access."`
 	Application string     `json:"application"`
 	PublicOnly  bool       `json:"public_only" doc:"Whether it gives access only to public data."`
+	Accounts    bool       `json:"accounts,omitempty" doc:"Whether it can log the application's own users in."`
 	CreatedAt   *time.Time `json:"created_at,omitempty" doc:"Missing for keys of earlier releases."`
 	ExpiresAt   time.Time  `json:"expires_at"`
 	Revoked     bool       `json:"revoked"`
@@ -80,7 +81,25 @@ type ApplicationKey struct {
 type NewApplicationKey struct {
 	Application string `json:"application" minLength:"1" maxLength:"64" doc:"A name of your choice. Several keys can share it."`
 	PublicOnly  bool   `json:"public_only,omitempty" doc:"Give access only to public data."`
+	Accounts    bool   `json:"accounts,omitempty" doc:"Also let it create accounts for the application, and log them in."`
 	Days        int    `json:"days,omitempty" minimum:"1" maximum:"36500" default:"365" doc:"How long the key is valid."`
+}
+
+// MaxExternalID is the maximum length of an application's ID for one of its users, in characters.
+const MaxExternalID = 255
+
+// ApplicationUser names one of an application's own users.
+type ApplicationUser struct {
+	ExternalID string `json:"external_id" minLength:"1" maxLength:"255" doc:"Your ID for the user, compared exactly."`
+}
+
+// ApplicationLogin is the input with which an application logs one of its users in.
+type ApplicationLogin struct {
+	ExternalID  string `json:"external_id" minLength:"1" maxLength:"255" doc:"Your ID for the user, compared exactly."`
+	Username    string `json:"username" minLength:"1" maxLength:"32" doc:"Used only to create the account."`
+	DisplayName string `json:"display_name,omitempty" maxLength:"64" doc:"Used only to create the account."`
+	Device      string `json:"device,omitempty" maxLength:"64" doc:"Names the login. Defaults to the application."`
+	Code        string `json:"code,omitempty" maxLength:"64" doc:"Needed if the account has a second factor."`
 }
 
 // KeyRevocation selects the application keys to revoke. Exactly one field is set.

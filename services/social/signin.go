@@ -110,13 +110,15 @@ type SignOnResult struct {
 	Email       string `json:"email,omitempty" doc:"With an identity: the address at the provider."`
 }
 
-// ExternalIdentity is a person whom a Provider has authenticated.
+// ExternalIdentity is a person whom a Provider or an application has authenticated.
 type ExternalIdentity struct {
 	ID, Issuer    string
 	FormerID      string // under which a server that was taken over may have linked the person
 	Name, Email   string
 	Username      string // a suggestion
 	EmailVerified bool
+	// Key is that of the application, which has no Issuer. It is nil for a Provider.
+	Key *ApplicationKey `json:",omitempty"`
 }
 
 // ExternalSignUp is the input for signing up by single sign-on.

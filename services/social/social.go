@@ -48,6 +48,8 @@ type Identity struct {
 	// token has no User.
 	App    string
 	Scopes Scopes
+	// Key is set for a login that an application has made for one of its users. The login ends with the key.
+	Key *ApplicationKey
 	// Reviewing is set for a moderator who requests an account's posts or a single post. These are
 	// shown even if their author is silenced or suspended.
 	Reviewing bool

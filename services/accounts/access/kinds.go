@@ -49,6 +49,8 @@ func (k kind) isListed(row crdt.Row) bool {
 	switch k.name {
 	case social.AccessEmail:
 		return row.Exists() && schema.IsSet(row, schema.FieldEmail)
+	case social.AccessSingleSignOn: // a reset does not disable the link to an application, which no intruder can add
+		return row.Exists() && !schema.IsSet(row, schema.FieldApplication)
 	case social.AccessAutoDelete:
 		rule, _ := schema.DecodeDocument[social.AutoDelete](row) // a missing or malformed one deletes nothing
 		return rule.Days > 0

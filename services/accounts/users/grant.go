@@ -62,6 +62,10 @@ func (s *Service) CheckLogInToken(ctx context.Context, token string) (social.Ide
 	if err != nil || t.App != "" || !s.now().Before(t.Expires) {
 		return social.Identity{}, ended
 	}
+	if t.Key != nil { // the grant would outlive the key
+		return social.Identity{}, social.Errorf(social.Unauthenticated,
+			"a login that an application has made cannot authorize apps; enter your password")
+	}
 	rows, err := consistency.GetConfirmed(ctx, s.rows, schema.User(t.User), schema.Credential(t.User), schema.Revoked(t.User, t.TokenID), t.recordKey())
 	if err != nil {
 		return social.Identity{}, fmt.Errorf("check token: %w", err)

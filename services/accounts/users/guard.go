@@ -97,6 +97,8 @@ func (s *Service) checkMethod(ctx context.Context, a account, try attempt) error
 		return s.checkStillLinked(ctx, a)
 	case m == byStaffCode: // which is how a lost second factor is removed
 		return nil
+	case m == byApplication: // the operator has made its key for that, and its accounts have no other way
+		return nil
 	case m == byPasskey && try.intent == toConfirm:
 		return nil
 	case try.intent == toLink: // see checkLink

@@ -14,12 +14,21 @@ import (
 	"grapevine/store"
 )
 
-// This file links accounts to the people whom services/accounts/sso has authenticated.
+// This file links accounts to the people whom services/accounts/sso or an application has authenticated.
 
 // maxLinks limits the links that are read of an account or an identity. Normally there is one.
 const maxLinks = 20
 
 var errLinked = social.Errorf(social.Conflict, "your single sign-on already belongs to an account; log in to that one")
+
+// linkedError refuses a new account because the person has one.
+type linkedError struct {
+	user  string
+	cause error
+}
+
+func (e linkedError) Error() string { return e.cause.Error() }
+func (e linkedError) Unwrap() error { return e.cause }
 
 // link is a row that links an account to a person.
 type link struct {
@@ -42,8 +51,12 @@ func accountsOf(identity, after string) store.Range {
 	return schema.Of(schema.FamilyIdentified, identity, after, false, maxLinks)
 }
 
+// linksIn returns the links to single sign-on. That to an application is never listed, replaced or removed with them.
 func linksIn(entries []store.Entry, of account) (all []link) {
 	for _, e := range entries {
+		if schema.IsSet(e.Row, schema.FieldApplication) {
+			continue
+		}
 		last, _ := e.Row.Last()
 		all = append(all, link{e.Key, string(last.Value), last.Time.Time(), schema.IsAuthorized(e.Row, of.credential)})
 	}
@@ -72,6 +85,7 @@ func (s *Service) linkedTo(
 		}
 		if rows[0].Exists() && rows[2].Exists() {
 			a, err := accountOf(user, rows)
+			a.application = schema.TextOf(rows[2], schema.FieldApplication)
 			return a, schema.IsAuthorized(rows[2], rows[1]), err
 		}
 	}
@@ -101,6 +115,9 @@ func (s *Service) ProviderTicket(
 
 // identityRows returns the mutations for a link and for its reverse index row.
 func identityRows(user string, person social.ExternalIdentity, fields ...store.FieldValue) (link, reverse store.Mutation) {
+	if person.Key != nil {
+		fields = append(fields, schema.Text(schema.FieldApplication, person.Key.Application))
+	}
 	source, index, _ := schema.Pair(schema.Identity(user, person.ID))
 	return store.Mutation{Key: source, Op: store.Put, Value: []byte(person.Issuer), Fields: fields}, store.Mutation{Key: index, Op: store.Put}
 }
@@ -232,14 +249,38 @@ func (s *Service) writeAccount(ctx context.Context, user string, person social.E
 	}
 	link, reverse := identityRows(user, person)
 	return txn.RunSerial(ctx, user, func(tx context.Context) error {
-		others, err := s.rows.Scan(tx, schema.Of(schema.FamilyIdentified, person.ID, "", false, 1))
-		if err != nil || len(others) > 0 {
-			return cmp.Or(err, error(errLinked))
+		if err := s.checkUnlinked(tx, person.ID, user); err != nil {
+			return err
 		}
 		if former, _, err := s.linkedTo(ctx, person.FormerID); err != nil || former.user.ID != "" {
 			return cmp.Or(err, error(errLinked))
 		}
-		_, err = s.rows.Write(tx, store.Write{Mutations: append(slices.Clip(ms), link, reverse)})
+		_, err := s.rows.Write(tx, store.Write{Mutations: append(slices.Clip(ms), link, reverse)})
 		return err
 	})
+}
+
+// checkUnlinked fails with a linkedError if an identity has an account. If that is user, another request has completed
+// the same sign-up. The cause is then store.ErrExists, so that the name stays claimed.
+func (s *Service) checkUnlinked(tx context.Context, identity, user string) error {
+	entries, err := s.rows.Scan(tx, accountsOf(identity, ""))
+	if err != nil {
+		return err
+	}
+	for _, other := range schema.Others(entries) {
+		if other == user {
+			return linkedError{other, store.ErrExists}
+		}
+		if schema.User(other).Slot != schema.User(user).Slot { // the transaction cannot read it
+			return linkedError{other, errLinked}
+		}
+		rows, err := s.rows.GetMany(tx, []store.Key{schema.User(other)})
+		if err != nil {
+			return err
+		}
+		if rows[0].Exists() { // the index lags behind a deletion
+			return linkedError{other, errLinked}
+		}
+	}
+	return nil
 }

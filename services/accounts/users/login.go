@@ -41,23 +41,35 @@ type login struct {
 	digests []byte // of that token and the one before
 }
 
-// session issues the first token of a login.
-func (s *Service) session(u social.User, generation string) (social.Session, login) {
+// session issues the first token of a login. key is nil unless an application makes it.
+func (s *Service) session(u social.User, generation string, key *social.ApplicationKey) (social.Session, login) {
 	now := s.now()
 	slot, _ := social.SlotOf(u.ID)
-	who := social.Identity{User: u.ID, TokenID: social.NewID(slot, now), Expires: expiry(now), Generation: generation}
+	who := social.Identity{User: u.ID, TokenID: social.NewID(slot, now), Generation: generation, Key: key}
+	who.Expires = expiry(now, key)
 	token, digest := s.issue(who)
 	return social.Session{Token: token, ExpiresAt: who.Expires, User: u}, login{who, digest}
 }
 
-func expiry(issued time.Time) time.Time { return issued.Add(tokenLife).UTC().Truncate(time.Second) }
+// expiry returns when a token expires. It does not outlive its application key, which could then no longer be revoked.
+func expiry(issued time.Time, key *social.ApplicationKey) time.Time {
+	end := issued.Add(tokenLife).UTC().Truncate(time.Second)
+	if key != nil && key.ExpiresAt.Before(end) {
+		return key.ExpiresAt
+	}
+	return end
+}
 
 // recorded returns the mutation that makes the row of a log-in.
 func recorded(who login, device string) store.Mutation {
-	return store.Mutation{
+	m := store.Mutation{
 		Key: schema.LogIn(who.User, who.TokenID), Op: store.Put, Value: schema.EncodeLogIn(device, who.Generation),
 		Fields: []store.FieldValue{{ID: schema.FieldExpires, Value: schema.EncodeTime(who.Expires)}, {ID: schema.FieldTokenDigests, Value: who.digests}},
 	}
+	if who.Key != nil {
+		m.Fields = append(m.Fields, store.FieldValue{ID: schema.FieldLogInKey, Value: schema.Document(who.Key)})
+	}
+	return m
 }
 
 // recordLogin writes a login's row, and removes the rows of logins that have ended. Errors are
@@ -109,7 +121,7 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 	if err := validateDevice(device); err != nil {
 		return "", time.Time{}, err
 	}
-	who.Expires = expiry(s.now())
+	who.Expires = expiry(s.now(), who.Key)
 	token, digest := s.issue(who)
 	row, err := s.rows.Get(ctx, schema.LogIn(who.User, who.TokenID))
 	if known, unread := schema.DecodeLogIn(row); unread == nil {
@@ -168,9 +180,12 @@ func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string,
 	for i, id := range ids {
 		l := schema.LogInRecord{Generation: who.Generation, Renewed: who.Expires.Add(-tokenLife), Expires: who.Expires}
 		var app *social.AuthorizedApp
+		hasEnded := revoked[i].Exists()
 		switch e := recorded[id]; e.Key.Family {
 		case schema.FamilyLogIn:
-			l, err = schema.DecodeLogIn(e.Row)
+			if l, err = schema.DecodeLogIn(e.Row); err == nil && !hasEnded {
+				hasEnded, err = s.endedWithKey(ctx, e.Row)
+			}
 		case schema.FamilyGrant:
 			var g schema.GrantRecord
 			g, err = schema.DecodeDocument[schema.GrantRecord](e.Row)
@@ -182,7 +197,7 @@ func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string,
 		if err != nil {
 			return nil, err
 		}
-		if !revoked[i].Exists() && l.Generation == who.Generation && s.now().Before(l.Expires) {
+		if !hasEnded && l.Generation == who.Generation && s.now().Before(l.Expires) {
 			all[i] = social.LogIn{
 				ID: id, Device: l.Device, CreatedAt: social.TimeOf(id), RenewedAt: l.Renewed, ExpiresAt: l.Expires, Current: id == who.TokenID, App: app,
 			}

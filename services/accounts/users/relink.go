@@ -9,6 +9,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -124,11 +125,12 @@ func (s *Service) Relink(ctx context.Context, user string, person social.Externa
 	return s.unlink(ctx, holder) // last, so that a repeat still finds the link there
 }
 
-// Identities returns the people to whom an account is linked, under any provider.
+// Identities returns the people to whom an account is linked, under any provider or application.
 func (s *Service) Identities(ctx context.Context, user string) (people []social.ExternalIdentity, _ error) {
-	all, err := s.links(ctx, account{user: social.User{ID: user}})
-	for _, l := range all {
-		people = append(people, social.ExternalIdentity{ID: l.identity(), Issuer: l.issuer})
+	entries, err := txn.ScanSerial(ctx, s.rows, linkRows(user))
+	for _, e := range entries {
+		last, _ := e.Row.Last()
+		people = append(people, social.ExternalIdentity{ID: schema.Other(e.Key), Issuer: string(last.Value)})
 	}
 	return people, err
 }

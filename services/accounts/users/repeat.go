@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
@@ -69,12 +70,17 @@ func (s *Service) claimedWith(ctx context.Context, n social.NewUser) (id string,
 	if err != nil {
 		return "", read, fmt.Errorf("read name %s: %w", n.Username, err)
 	}
-	first, _ := row.First()
-	noted, ok := row.Field(schema.FieldClaimKey)
-	if id = string(first.Value); !ok || !bytes.Equal(noted.Value, schema.ClaimKey(id, n.Key)) {
-		return "", read, nil
+	return claimantWith(row, n.Key), read, nil
+}
+
+// claimantWith returns the id in the row of a name if a key has made that claim, and otherwise "".
+func claimantWith(name crdt.Row, key string) string {
+	first, _ := name.First()
+	noted, ok := name.Field(schema.FieldClaimKey)
+	if id := string(first.Value); ok && bytes.Equal(noted.Value, schema.ClaimKey(id, key)) {
+		return id
 	}
-	return id, read, nil
+	return ""
 }
 
 // replaySignUp logs in to an account that was already created with the key. It writes as the first
@@ -91,7 +97,7 @@ func (s *Service) replaySignUp(ctx context.Context, n social.NewUser, a account)
 			Detail: "the key was used with a different password, or the password has changed since; log in, or use a new key",
 		}
 	}
-	session, who := s.session(a.user, a.Generation)
+	session, who := s.session(a.user, a.Generation, nil)
 	_, err = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{recorded(who, n.Device), {
 		Key: schema.User(a.user.ID), Op: store.Update, If: store.IfExists,
 		Fields: []store.FieldValue{{ID: schema.FieldSignedUp, Value: []byte{1}}},
@@ -104,9 +110,12 @@ func (s *Service) replaySignUp(ctx context.Context, n social.NewUser, a account)
 
 // resume creates the account for the claim of an interrupted sign-up, or fails with store.ErrExists.
 func (s *Service) resume(ctx context.Context, n social.NewUser, id string) (social.Session, error) {
-	phc, err := s.passwords.hash(ctx, n.Password)
-	if err != nil {
-		return social.Session{}, err
+	var phc string
+	if n.External.ID == "" {
+		var err error
+		if phc, err = s.passwords.hash(ctx, n.Password); err != nil {
+			return social.Session{}, err
+		}
 	}
 	u := social.User{
 		ID: id, Username: n.Username, DisplayName: n.DisplayName, Bio: n.Bio,

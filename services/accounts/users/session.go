@@ -101,7 +101,10 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 		}
 		fields, further := admission(&u, n.Reason, admitted)
 		ms[0].Fields = fields
-		ms = slices.Concat(ms, further, s.usedIP(ctx, u.ID))
+		ms = append(ms, further...)
+		if n.External.Key == nil { // the address of an application's server says nothing about its users
+			ms = append(ms, s.usedIP(ctx, u.ID)...)
+		}
 		for _, moderator := range s.policy.Staff(ctx) {
 			ms = append(ms, store.Mutation{Key: schema.SignUpSent(u.ID, moderator), Op: store.Put})
 		}
@@ -117,7 +120,7 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 		ms[1].Fields = newAddressFields(n.Email, languages)
 		ms = append(ms, store.Mutation{Key: schema.Address(u.ID, unconfirmed(n.Email)), Op: store.Put})
 	}
-	session, who := s.session(patched(u, social.UserPatch{}), "")
+	session, who := s.session(patched(u, social.UserPatch{}), "", n.External.Key)
 	if err := s.writeAccount(ctx, u.ID, n.External, append([]store.Mutation{recorded(who, n.Device)}, ms...)); err != nil {
 		return session, s.releaseOnFailure(ctx, u.Username, claim, fmt.Errorf("write user %s: %w", u.ID, err))
 	}
@@ -167,7 +170,7 @@ func (s *Service) finishLogin(ctx context.Context, a account, password, code str
 }
 
 func (s *Service) startSession(ctx context.Context, a account, device string) social.Session {
-	session, who := s.session(a.user, a.Generation)
+	session, who := s.session(a.user, a.Generation, nil)
 	s.recordLogin(ctx, who, device)
 	return session
 }
@@ -229,6 +232,8 @@ type account struct {
 	schema.CredentialRecord
 	credential crdt.Row
 	proof      proof // by which verifyPassword has accepted it
+	// application is the one whose link linkedTo has followed, if any.
+	application string
 }
 
 // account returns the account that holds a name.

@@ -34,6 +34,7 @@ const (
 	byPasskey                   // it replaces both
 	byMailedCode                // a code that resets the password; there is no ticket
 	byStaffCode                 // likewise, from a moderator or the operator
+	byApplication               // the key of the application that created the account; there is no ticket
 )
 
 const (

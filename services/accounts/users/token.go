@@ -24,9 +24,10 @@ import (
 // node derives from the cluster's secret.
 const (
 	tokenLife = 30 * 24 * time.Hour
-	maxToken  = 2048 // bytes; ours have about 250, and up to 1,500 with scopes
-	// identityBytes estimates the memory of a decrypted token, besides its scopes.
-	identityBytes = 304
+	maxToken  = 2048 // bytes; ours have about 250, 500 with an application key, and up to 1,500 with scopes
+	// identityBytes estimates the memory of a decrypted token, besides its scopes and its application key.
+	identityBytes = 312
+	keyBytes      = 200
 )
 
 // Implicit assertions bind tokens to their use without being part of them. Tokens of apps have their
@@ -45,6 +46,14 @@ type claims struct {
 	social.Identity
 	secret secrets.Secret // that it was issued with
 	digest [digestSize]byte
+}
+
+// size estimates its memory, in bytes.
+func (t claims) size() int {
+	if t.Key != nil {
+		return identityBytes + keyBytes
+	}
+	return identityBytes + len(t.Scopes)
 }
 
 // digestSize is the size of a token's digest. The row of a login or grant has the digests of its
@@ -85,6 +94,7 @@ func (t claims) isRecordedIn(row crdt.Row) bool {
 const (
 	claimGeneration = "generation"
 	claimScope      = "scope"
+	claimKey        = "key"
 )
 
 func issue(key paseto.V4SymmetricKey, g social.Identity) string {
@@ -94,6 +104,9 @@ func issue(key paseto.V4SymmetricKey, g social.Identity) string {
 	t.SetExpiration(g.Expires)
 	if g.Generation != "" {
 		t.SetString(claimGeneration, g.Generation)
+	}
+	if g.Key != nil {
+		_ = t.Set(claimKey, g.Key) // it can be encoded
 	}
 	if g.App == "" {
 		return t.V4Encrypt(key, implicit)
@@ -127,7 +140,13 @@ func open(key paseto.V4SymmetricKey, token string) (g social.Identity, err error
 	if g.TokenID, err = t.GetJti(); err != nil {
 		return g, err
 	}
-	if _, later := t.Claims()[claimGeneration]; later {
+	all := t.Claims()
+	if _, hasKey := all[claimKey]; hasKey {
+		if err = t.Get(claimKey, &g.Key); err != nil {
+			return g, err
+		}
+	}
+	if _, later := all[claimGeneration]; later {
 		if g.Generation, err = t.GetString(claimGeneration); err != nil {
 			return g, err
 		}
@@ -140,8 +159,8 @@ var errBadToken = social.Errorf(social.Unauthenticated, "the token is not valid;
 
 // Authenticate returns the identity that a token stands for. It fails with
 // Unauthenticated if the token is malformed, expired or logged out, alone or with all
-// others, or if its user was deleted or is suspended. It fails with Forbidden while the user waits
-// for approval, since the token will work afterwards.
+// others, if its application key was revoked, or if its user was deleted or is suspended. It fails with
+// Forbidden while the user waits for approval, since the token will work afterwards.
 //
 // If the account is unreachable, the token is trusted, except in a members-only community: there it
 // would let applicants and suspended accounts read everything. Neither is one from a retired secret.
@@ -153,7 +172,14 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	if err != nil || !s.now().Before(t.Expires) {
 		return social.Identity{}, errBadToken
 	}
+	isRevoked, unknown := s.isKeyRevoked(ctx, t.Key)
+	if isRevoked {
+		return social.Identity{}, errKeyRevoked
+	}
 	good, err := s.isValid(ctx, t)
+	if good && err == nil { // a key that cannot be checked must not hide a logout or a suspension
+		err = unknown
+	}
 	switch {
 	case errors.Is(err, store.ErrUnavailable) && !s.membersOnly() && !s.isRetired(t) && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
 		return t.Identity, nil // only recent app tokens: an older one may have been revoked long ago

@@ -152,7 +152,7 @@ func New(cfg Config) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	tokens := memo.NewTable(cfg.Cache, "tokens", func(c claims) int { return identityBytes + len(c.Scopes) })
+	tokens := memo.NewTable(cfg.Cache, "tokens", claims.size)
 	s := &Service{
 		rows: cfg.Rows, now: cfg.Now, earliest: cfg.Earliest, ended: cfg.Ended, membersOnly: cfg.MembersOnly, hasFederated: cfg.HasFederated,
 		secrets: cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"),

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
@@ -39,12 +38,12 @@ func (a *Applications) Authenticate(ctx context.Context, text string) (Key, erro
 	if !ok {
 		return Key{}, errNoKey
 	}
-	d := describe(k)
-	rows, err := a.Rows.GetMany(ctx, append(revocationsOf(d), schema.ApplicationKey(schema.KeyKnown, d.ID)))
+	d := k.Describe()
+	rows, err := a.Rows.GetMany(ctx, append(schema.KeyRevocations(d), schema.ApplicationKey(schema.KeyKnown, d.ID)))
 	if err != nil {
 		return Key{}, fmt.Errorf("check the key of %s: %w", k.Application, err)
 	}
-	if isRevoked(d, rows) {
+	if schema.IsKeyRevoked(d, rows) {
 		return Key{}, errKeyRevoked
 	}
 	if !rows[2].Exists() {
@@ -75,44 +74,24 @@ func (a *Applications) Check(ctx context.Context, k Key) error {
 	if !a.Now().Before(k.Until) || !slices.Contains(a.Secrets.Load().Kept(secrets.APIKeys), k.secret) {
 		return errKeyRevoked
 	}
-	d := describe(k)
-	rows, err := a.Rows.GetMany(ctx, revocationsOf(d))
-	if err == nil && isRevoked(d, rows) {
+	d := k.Describe()
+	rows, err := a.Rows.GetMany(ctx, schema.KeyRevocations(d))
+	if err == nil && schema.IsKeyRevoked(d, rows) {
 		err = errKeyRevoked
 	}
 	return err
-}
-
-func describe(k Key) social.ApplicationKey {
-	d := social.ApplicationKey{ID: k.ID(), Application: k.Application, PublicOnly: k.Public, ExpiresAt: k.Until.UTC()}
-	if !k.Issued.IsZero() {
-		d.CreatedAt = new(k.Issued.UTC())
-	}
-	return d
-}
-
-// revocationsOf returns the rows that may revoke a key: its own, and that of its application.
-func revocationsOf(d social.ApplicationKey) []store.Key {
-	return []store.Key{schema.ApplicationKey(schema.KeyRevoked, d.ID), schema.ApplicationKey(schema.KeysRevoked, shortHash(d.Application))}
-}
-
-// isRevoked reports whether the rows named by revocationsOf revoke the key.
-func isRevoked(d social.ApplicationKey, rows []crdt.Row) bool {
-	return rows[0].Exists() || slices.ContainsFunc(rows[1].Births, func(b crdt.Birth) bool {
-		var upTo time.Time
-		return d.CreatedAt == nil || upTo.UnmarshalJSON(b.Value) != nil || !d.CreatedAt.After(upTo)
-	})
 }
 
 // Create creates a key. The key's text is available only in the result.
 func (a *Applications) Create(ctx context.Context, n social.NewApplicationKey) (social.ApplicationKey, error) {
 	now := a.Now().Truncate(time.Millisecond)
 	k := Key{Application: n.Application, Public: n.PublicOnly, Issued: now, Until: now.AddDate(0, 0, n.Days).Truncate(time.Second)}
+	k.Accounts = n.Accounts
 	text, err := NewKeys(a.Secrets.Load().Current().Key(KeyPurpose)).Encode(k)
 	if err != nil {
 		return social.ApplicationKey{}, social.InvalidField("application", "must be a name of 1 to %d bytes", maxApplication)
 	}
-	d := describe(k)
+	d := k.Describe()
 	err = a.record(ctx, d)
 	d.Key = text
 	return d, err
@@ -128,7 +107,8 @@ func (a *Applications) record(ctx context.Context, d social.ApplicationKey) erro
 	for _, old := range known {
 		// Wait a day, so that a node with a slow clock does not accept a revoked key again.
 		if a.Now().Sub(old.ExpiresAt) > 24*time.Hour {
-			ms = append(ms, store.Mutation{Key: listing(old).Key, Op: store.Remove}, store.Mutation{Key: revocationsOf(old)[0], Op: store.Remove})
+			ms = append(ms, store.Mutation{Key: listing(old).Key, Op: store.Remove})
+			ms = append(ms, withCopy(store.Mutation{Key: schema.KeyRevocations(old)[0], Op: store.Remove})...)
 		}
 	}
 	_, err = a.Rows.Write(ctx, store.Write{Mutations: ms})
@@ -136,7 +116,23 @@ func (a *Applications) record(ctx context.Context, d social.ApplicationKey) erro
 }
 
 func listing(d social.ApplicationKey) store.Mutation {
-	return store.Mutation{Key: schema.ApplicationKey(schema.KeyKnown, d.ID), Op: store.Put, Value: schema.Document(d)}
+	m := store.Mutation{Key: schema.ApplicationKey(schema.KeyKnown, d.ID), Op: store.Put, Value: schema.Document(d)}
+	if d.Accounts {
+		m.Fields = []store.FieldValue{schema.Flag(schema.FieldLogsIn, true)}
+	}
+	return m
+}
+
+// revocation returns the mutations that write one of schema.KeyRevocations.
+func (a *Applications) revocation(row store.Key) []store.Mutation {
+	return withCopy(store.Mutation{Key: row, Op: store.Put, Value: schema.Document(a.Now())})
+}
+
+// withCopy returns the change of a revocation, and the same for the copy that logins are checked against.
+func withCopy(m store.Mutation) []store.Mutation {
+	copied := m
+	copied.Key = schema.RevocationCopy(m.Key)
+	return []store.Mutation{m, copied}
 }
 
 // known returns the keys that the cluster has made or seen.
@@ -164,14 +160,14 @@ func (a *Applications) List(ctx context.Context) ([]social.ApplicationKey, error
 	all = slices.DeleteFunc(all, func(d social.ApplicationKey) bool { return !a.Now().Before(d.ExpiresAt) })
 	var keys []store.Key
 	for _, d := range all {
-		keys = append(keys, revocationsOf(d)...)
+		keys = append(keys, schema.KeyRevocations(d)...)
 	}
 	rows, err := a.Rows.GetMany(ctx, keys)
 	if err != nil {
 		return nil, fmt.Errorf("read key revocations: %w", err)
 	}
 	for i := range all {
-		all[i].Revoked = isRevoked(all[i], rows[2*i:])
+		all[i].Revoked = schema.IsKeyRevoked(all[i], rows[2*i:])
 	}
 	slices.SortFunc(all, func(x, y social.ApplicationKey) int {
 		return cmp.Or(strings.Compare(x.Application, y.Application), x.ExpiresAt.Compare(y.ExpiresAt), strings.Compare(x.ID, y.ID))
@@ -180,7 +176,7 @@ func (a *Applications) List(ctx context.Context) ([]social.ApplicationKey, error
 }
 
 // Revoke revokes keys and returns the known ones among them. When it returns, all reachable owners
-// have the revocation.
+// have the revocation, and the logins that the keys made have ended.
 func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]social.ApplicationKey, error) {
 	revoked, ms, err := a.named(ctx, r)
 	if err != nil {
@@ -188,7 +184,7 @@ func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]so
 	}
 	for i := range revoked {
 		revoked[i].Revoked = true
-		ms = append(ms, store.Mutation{Key: revocationsOf(revoked[i])[0], Op: store.Put, Value: schema.Document(a.Now())})
+		ms = append(ms, a.revocation(schema.KeyRevocations(revoked[i])[0])...)
 	}
 	if _, err := a.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 		return nil, fmt.Errorf("revoke keys: %w", err)
@@ -207,7 +203,7 @@ func (a *Applications) named(ctx context.Context, r social.KeyRevocation) ([]soc
 		if !ok {
 			return nil, nil, social.InvalidField("key", "is not a key of this cluster, or has expired; check that you copied the whole key")
 		}
-		return []social.ApplicationKey{describe(k)}, []store.Mutation{listing(describe(k))}, nil
+		return []social.ApplicationKey{k.Describe()}, []store.Mutation{listing(k.Describe())}, nil
 	}
 	all, err := a.known(ctx)
 	if err != nil {
@@ -215,7 +211,7 @@ func (a *Applications) named(ctx context.Context, r social.KeyRevocation) ([]soc
 	}
 	all = slices.DeleteFunc(all, func(d social.ApplicationKey) bool { return d.ID != r.ID && d.Application != r.Application })
 	if r.Application != "" {
-		return all, []store.Mutation{{Key: schema.ApplicationKey(schema.KeysRevoked, shortHash(r.Application)), Op: store.Put, Value: schema.Document(a.Now())}}, nil
+		return all, a.revocation(schema.ApplicationKey(schema.KeysRevoked, schema.ShortHash(r.Application))), nil
 	}
 	if len(all) == 0 {
 		return nil, nil, social.Errorf(social.NotFound, "no key has the id %.40q", r.ID)

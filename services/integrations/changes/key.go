@@ -6,14 +6,15 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 	"unicode/utf8"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/social"
 )
 
 // Keys creates and verifies the keys with which applications read the change feed. A key contains
@@ -30,6 +31,7 @@ func NewKeys(secret []byte) Keys { return Keys{secret} }
 type Key struct {
 	Application string // human-readable name
 	Public      bool   // grants access only to what an anonymous visitor may see
+	Accounts    bool   // also logs the application's own users in
 	Until       time.Time
 	Issued      time.Time // zero in keys of earlier releases
 
@@ -38,12 +40,22 @@ type Key struct {
 
 // ID identifies a key without granting access.
 func (k Key) ID() string {
-	return shortHash(fmt.Sprintf("%q %t %d %d", k.Application, k.Public, k.Until.Unix(), k.Issued.UnixMilli()))
+	content := fmt.Sprintf("%q %t %d %d", k.Application, k.Public, k.Until.Unix(), k.Issued.UnixMilli())
+	if k.Accounts {
+		content += " accounts"
+	}
+	return schema.ShortHash(content)
 }
 
-func shortHash(s string) string {
-	sum := sha256.Sum256([]byte(s))
-	return hex.EncodeToString(sum[:10])
+// Describe returns what is shown of a key.
+func (k Key) Describe() social.ApplicationKey {
+	d := social.ApplicationKey{
+		ID: k.ID(), Application: k.Application, PublicOnly: k.Public, Accounts: k.Accounts, ExpiresAt: k.Until.UTC(),
+	}
+	if !k.Issued.IsZero() {
+		d.CreatedAt = new(k.Issued.UTC())
+	}
+	return d
 }
 
 const (
@@ -51,7 +63,13 @@ const (
 	keyVersion     = 1
 	maxApplication = 64 // bytes
 	sumBytes       = 16
+
+	// accountsVersion replaces keyVersion in a key with Accounts, which earlier releases must refuse.
+	accountsVersion = 2
 )
+
+// IsKey reports whether a bearer token is meant as an application key, valid or not.
+func IsKey(token string) bool { return strings.HasPrefix(token, keyPrefix) }
 
 // Encode returns the text of a key. Until is kept to the second, and Issued to the millisecond. That
 // follows the name, behind a zero byte.
@@ -60,6 +78,9 @@ func (ks Keys) Encode(k Key) (string, error) {
 		return "", errors.New("an application name must be 1 to 64 bytes long")
 	}
 	b := []byte{keyVersion, 0}
+	if k.Accounts {
+		b[0] = accountsVersion
+	}
 	if k.Public {
 		b[1] = 1
 	}
@@ -79,11 +100,12 @@ func (ks Keys) Open(text string, now time.Time) (Key, bool) {
 		return Key{}, false
 	}
 	b, sum := b[:len(b)-sumBytes], b[len(b)-sumBytes:]
-	if !hmac.Equal(sum, ks.sum(b)) || b[0] != keyVersion {
+	if !hmac.Equal(sum, ks.sum(b)) || b[0] != keyVersion && b[0] != accountsVersion {
 		return Key{}, false
 	}
 	name, issued, _ := bytes.Cut(b[10:], []byte{0})
 	k := Key{Application: string(name), Public: b[1] == 1, Until: time.Unix(int64(binary.BigEndian.Uint64(b[2:])), 0)}
+	k.Accounts = b[0] == accountsVersion
 	if len(issued) >= 8 {
 		k.Issued = time.UnixMilli(int64(binary.BigEndian.Uint64(issued)))
 	}

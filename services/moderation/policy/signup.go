@@ -55,6 +55,8 @@ func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (a social.A
 	switch {
 	case s.Takeover(ctx).Copying: // the name may be one that has not been copied yet
 		return a, invite, social.ErrCopying
+	case n.External.Key != nil: // the operator has let the application decide who joins, but suspensions hold
+		return a, invite, s.CheckIdentity(ctx, n.External)
 	case isFirstAdmin(n):
 		return social.Admission{Role: social.RoleAdmin}, invite, s.checkFirstAdmin(ctx, n.Invite)
 	case err == nil:

@@ -25,19 +25,6 @@ func groupSlot(group string) store.Slot {
 	return store.Slot(uint16(xxh3.HashString("group\x00" + group)))
 }
 
-// The kinds of row about application keys. Each is a Document. Revocations are separate rows, so
-// that no concurrent write can undo them.
-const (
-	KeyKnown    = "known"   // by the key's id: a social.ApplicationKey
-	KeyRevoked  = "revoked" // by the key's id: the time of the revocation
-	KeysRevoked = "name"    // by a hash of the application's name: the time up to which its keys are revoked
-)
-
-// ApplicationKey is the key of such a row.
-func ApplicationKey(kind, id string) store.Key {
-	return pair(FamilyApplicationKey, social.Operators, kind+separator+id)
-}
-
 // NeverPublic is the key that records that a deleted post or account was never public, so that the
 // public change feed does not name it. The key contains a hash of the id.
 func NeverPublic(id string) store.Key {

@@ -118,6 +118,8 @@ var (
 		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})
 	FieldExpires      = field(Field{Number: 1, Name: "expiry"}, FamilyLogIn)                         // of the latest token
 	FieldTokenDigests = field(Field{Number: 2, Name: "digests of tokens"}, FamilyLogIn, FamilyGrant) // of the latest ones
+	// The key that made the login: see LogInKey.
+	FieldLogInKey = field(Field{Number: 3, Name: "application key", Feature: ApplicationAccounts}, FamilyLogIn)
 
 	FamilyImported = family(Kind{Number: 15, Name: "imported ids", Key: Parts{label("name")},
 		Origin: source, Lifetime: never, Handler: nobody,
@@ -167,6 +169,8 @@ var (
 		Key:    Parts{userID("user"), label("identity")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
 		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants})
+	// The name of the application that created the account. Such a link has no issuer, and a reset does not disable it.
+	FieldApplication = field(Field{Number: 1, Name: "application", Feature: ApplicationAccounts}, FamilyIdentity)
 
 	FamilyIdentified = family(Kind{Number: 193, Name: "accounts of the identity",
 		Key:    Parts{label("identity"), userID("user")},

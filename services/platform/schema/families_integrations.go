@@ -35,6 +35,14 @@ var (
 	FamilyApplicationKey = family(Kind{Number: 58, Name: "keys of applications", Key: Parts{label("community"), label("kind"), label("id")},
 		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Reads: store.PreferMajority,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Grants})
+	// Marks the listing of a key with ApplicationKey.Accounts, so that it waits for the feature.
+	FieldLogsIn = field(Field{Number: 1, Name: "logs users in", Feature: ApplicationAccounts}, FamilyApplicationKey)
+	// Every request of an application's users checks their key, so it needs revocations that can be cached.
+	FamilyRevocationCopy = family(Kind{Number: 195, Name: "revoked keys, for logins",
+		Key: Parts{label("community"), label("kind"), label("id")}, Feature: RevocationCopies,
+		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Cached: true,
+		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity),
+		Access: Restricts})
 	FamilyNeverPublic = family(Kind{Number: 89, Name: "deletion that the public feed omits", Key: Parts{label("name")},
 		Origin: from(FamilyPost, FamilyUser), Lifetime: never, Handler: nobody, Indexed: true})
 )

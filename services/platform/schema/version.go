@@ -55,6 +55,14 @@ var DisabledAutoDelete = feature(Feature{
 // MovedIssuers is Provider.Moves.
 var MovedIssuers = feature(Feature{Name: "keeping the links to single sign-on when its issuer changes", Version: 6})
 
+// ApplicationAccounts is the keys that log an application's users in, with their links and logins.
+var ApplicationAccounts = feature(Feature{Name: "applications that log their own users in", Version: 6})
+
+// RevocationCopies is FamilyRevocationCopy.
+var RevocationCopies = feature(Feature{
+	Name: "ending the logins of a revoked application key", Version: 6, Before: written,
+})
+
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 

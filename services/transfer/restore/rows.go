@@ -100,6 +100,9 @@ func (a account) decide(ctx context.Context, row plan.Row) (o outcome, err error
 		o.note = a.whyLeftOut(row.Key)
 	case o.verdict == nameTaken:
 		o.note = fmt.Sprintf("the bucket %s and its objects were left out, because another account has that name now", schema.Other(row.Key))
+	case o.verdict == linkTaken && schema.IsSet(row.Row, schema.FieldApplication):
+		o.note = fmt.Sprintf("its link to the application %s was left out, because that user has another account now",
+			schema.TextOf(row.Row, schema.FieldApplication))
 	case o.verdict == linkTaken:
 		var holder social.User
 		holder, err = a.Users.LinkedAccount(ctx, schema.Other(row.Key))

@@ -16,6 +16,9 @@ var recipes = map[string]recipe{
 	"access":          from("items.0.id", `GET /v1/access`),
 	"access_key":      from("access_key", `POST /v1/users/$me/keys {}`),
 
+	"backend": from("id", `operator: POST /v1/cluster/application-keys {"application":"app$n","accounts":true}`),
+	"runner":  from("user.id", `backend: POST /v1/application/sessions {"external_id":"7","username":"runner$n"}`),
+
 	"app":       from("client_id", `visitor: POST /api/v1/apps {"client_name":"Owl","redirect_uris":"owl://back","scopes":"read write"}`),
 	"app_token": from("access_token", `visitor: POST /oauth/token {"grant_type":"client_credentials","scope":"read write",$client}`),
 	"app_code":  from("code", `visitor: POST /oauth/authorize {"response_type":"code","redirect_uri":"owl://back","username":"$name","password":"$password",$client}`),

@@ -152,7 +152,8 @@ func (s *scene) create(name string) thing {
 	if r.at(how.path) == "" {
 		s.fail("$%s: no %s in %s", name, how.path, r)
 	}
-	return thing{r.at(how.path), cmp.Or(r.at("session.token"), r.at("token"), r.at("access_token")), r.at("client_secret")}
+	token := cmp.Or(r.at("session.token"), r.at("token"), r.at("access_token"), r.at("key"))
+	return thing{r.at(how.path), token, r.at("client_secret")}
 }
 
 // prepare makes the variables of a request, and returns it ready to be sent.

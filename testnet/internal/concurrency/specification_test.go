@@ -103,6 +103,17 @@ var accounts = []check{
 		send: each{`operator: POST /v1/cluster/application-keys/revoke {"id":"$application_key"}`},
 		read: `operator: GET /v1/cluster/application-keys`, shows: `{"items":[{"revoked":true}]}`,
 	},
+	repeat{
+		send: each{`backend: POST /v1/application/sessions {"external_id":"7","username":"zoe"}`},
+		read: `visitor: GET /v1/users/@zoe`, shows: `{"username":"zoe"}`,
+	},
+	repeat{
+		send: each{
+			`backend: POST /v1/application/sessions/revoke {"external_id":"7"}`,
+			`backend: POST /v1/application/accounts/delete {"external_id":"7"}`,
+		},
+		given: each{`runner: GET /v1/sessions`}, read: `runner: GET /v1/sessions`, shows: loggedOut,
+	},
 	repeat{send: each{`POST /v1/users/$me/exports`}, read: `GET /v1/queues`, shows: one},
 	exactly{times: 2, given: each{`admin: PATCH /v1/moderation/settings {"sign_up":"approval"}`}, send: each{
 		`visitor: POST /v1/users {"username":"guest$n","password":"$password","invite":"$invite"}`,
