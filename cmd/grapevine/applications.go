@@ -9,7 +9,7 @@ import (
 	"grapevine/node/client"
 )
 
-// applicationVerbs manage the keys with which applications read the change feed.
+// applicationVerbs manage the keys with which applications read the change feed and log their users in.
 type applicationVerbs struct {
 	List   applicationsVerb      `cmd:"" default:"withargs" help:"List application keys."`
 	Create createApplicationVerb `cmd:"" help:"Create a key and print it. It is shown only once."`
@@ -42,6 +42,9 @@ func (v *applicationsVerb) Run(c *console) error {
 		if k.PublicOnly {
 			opens = "public only"
 		}
+		if k.Accounts {
+			opens += ", accounts"
+		}
 		if k.Revoked {
 			state = "revoked"
 		}
@@ -54,15 +57,18 @@ type createApplicationVerb struct {
 	operator   `embed:""`
 	Name       string `arg:"" help:"The name of the application."`
 	PublicOnly bool   `help:"Give access only to public data."`
+	Accounts   bool   `help:"Also let it create accounts for the application, and log them in."`
 	Days       int    `default:"365" help:"How long the key is valid. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
 func (createApplicationVerb) Help() string {
-	return `The key gives access to the change feed only.
+	return `The key reads the change feed. With --accounts, the application's server can also log its own users in.
+Keys with the same name reach the same accounts.
 
   KEY=$(grapevine applications create warehouse --data /var/lib/grapevine)
-  grapevine applications create website --public-only --days 30 --secret-file secret`
+  grapevine applications create website --public-only --days 30 --secret-file secret
+  grapevine applications create runners --accounts --public-only --data /var/lib/grapevine`
 }
 
 func (v *createApplicationVerb) Run(c *console) error {
@@ -73,7 +79,9 @@ func (v *createApplicationVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	k, err := api.CreateApplicationKey(c.ctx, client.NewApplicationKey{Application: v.Name, PublicOnly: v.PublicOnly, Days: v.Days})
+	k, err := api.CreateApplicationKey(c.ctx, client.NewApplicationKey{
+		Application: v.Name, PublicOnly: v.PublicOnly, Accounts: v.Accounts, Days: v.Days,
+	})
 	if client.StatusOf(err) == http.StatusUnprocessableEntity {
 		return usage{err}
 	}
@@ -92,7 +100,7 @@ type revokeApplicationVerb struct {
 
 // Help implements kong.HelpProvider.
 func (revokeApplicationVerb) Help() string {
-	return `All nodes reject the key from then on, and close the streams that use it.
+	return `All nodes reject the key from then on, and close the streams that use it. The logins that it made end.
 
   grapevine applications revoke ID --data /var/lib/grapevine
   grapevine applications revoke --all-of warehouse --data /var/lib/grapevine`

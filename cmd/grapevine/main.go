@@ -57,7 +57,7 @@ type grammar struct {
 	Upgrade    upgradeVerbs       `cmd:"" help:"Show or finalize an upgrade."`
 	Secret     secretVerbs        `cmd:"" help:"Show or change the cluster secret."`
 	Token      tokenVerb          `cmd:"" help:"Print the operator token."`
-	Apps       applicationVerbs   `cmd:"" name:"applications" help:"List, create or revoke application keys for the change feed."`
+	Apps       applicationVerbs   `cmd:"" name:"applications" help:"List, create or revoke application keys."`
 	User       userVerbs          `cmd:"" help:"Moderate an account, set its role, or reset its password."`
 	Report     reportVerbs        `cmd:"" help:"List and resolve reports, or read the audit log."`
 	Community  communityVerbs     `cmd:"" help:"Decide who may sign up and which words and servers are kept out, and invite people."`
