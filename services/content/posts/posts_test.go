@@ -366,6 +366,10 @@ func (discard) Write(context.Context, store.Write) (store.Receipt, error) {
 	return store.Receipt{}, nil
 }
 
+func (discard) GetMany(_ context.Context, keys []store.Key) ([]crdt.Row, error) {
+	return make([]crdt.Row, len(keys)), nil
+}
+
 func BenchmarkCreate(b *testing.B) {
 	b.ReportAllocs()
 	s := posts.New(posts.Config{Rows: discard{}, Users: directory{}})
