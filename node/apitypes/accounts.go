@@ -19,6 +19,8 @@ type SignUp struct {
 	Invite      string `json:"invite,omitempty" maxLength:"64" doc:"An invitation code, if the community requires one."`
 	Reason      string `json:"reason,omitempty" maxLength:"500" doc:"Why you want to join. Shown to moderators if sign-ups need approval."`
 	Proof       string `json:"proof,omitempty" maxLength:"2000" doc:"If the community requires a proof of work: the solution of GET /v1/sign-up-challenge, as ALTCHA encodes it."`
+
+	Data social.Data `json:"data,omitempty"`
 }
 
 // SignedUp is the reply of POST /v1/users: the new account, logged in.

@@ -17,6 +17,8 @@ type PostPatch struct {
 
 	Poll       *social.NewPoll `json:"poll,omitempty" doc:"Adds or replaces the poll. Its votes are discarded if options or multiple change."`
 	RemovePoll bool            `json:"remove_poll,omitempty" doc:"Removes the poll and its votes. If you also send poll, that is a new one."`
+
+	Data *social.Data `json:"data,omitempty"` // replaces all of it; none when empty
 }
 
 // NewQuotePolicy is the body of PUT /v1/posts/{id}/quote-policy.

@@ -67,6 +67,8 @@ type (
 	Community            = social.Community
 	CommunityPatch       = social.CommunityPatch
 
+	// Data is the text of an app's own JSON object on a post or a profile.
+	Data = social.Data
 	// Entity is a mention, hashtag or link in a post's text.
 	Entity     = social.Entity
 	EntityType = social.EntityType

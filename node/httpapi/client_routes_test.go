@@ -204,6 +204,8 @@ func sampleOf(t *testing.T, of reflect.Type) reflect.Value {
 		return reflect.ValueOf(madeAt)
 	case reflect.TypeFor[json.RawMessage]():
 		return reflect.ValueOf(json.RawMessage("1"))
+	case reflect.TypeFor[social.Data]():
+		return reflect.ValueOf(social.Data(`{"x":1}`))
 	case reflect.TypeFor[io.Reader](), reflect.TypeFor[io.ReadSeeker]():
 		return reflect.ValueOf(strings.NewReader("x"))
 	case reflect.TypeFor[archive.File]():

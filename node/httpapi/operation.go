@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"io"
 	"net/http"
 	"reflect"
@@ -77,7 +76,8 @@ func (a *api) humaConfig() huma.Config {
 	registry := huma.NewMapRegistry(schemaPrefix, schemaName)
 	registry.RegisterTypeAlias(reflect.TypeFor[huma.ErrorModel](), reflect.TypeFor[apitypes.Problem]())
 	registry.RegisterTypeAlias(reflect.TypeFor[social.NotificationKind](), reflect.TypeFor[notificationKindEnum]())
-	format := huma.Format{Marshal: encodeJSON, Unmarshal: json.Unmarshal}
+	registry.RegisterTypeAlias(reflect.TypeFor[social.Data](), reflect.TypeFor[dataObject]())
+	format := huma.Format{Marshal: encodeJSON, Unmarshal: decodeJSON}
 	return huma.Config{
 		OpenAPI: &huma.OpenAPI{
 			OpenAPI: "3.1.0",

@@ -131,7 +131,7 @@ func (a *api) editPost(ctx context.Context, in *struct {
 	Body apitypes.PostPatch
 }) (*postReply, error) {
 	patch := social.PostPatch{Media: in.Body.Media, ContentWarning: in.Body.ContentWarning, Sensitive: in.Body.Sensitive, Language: in.Body.Language, Host: hostOf(ctx)}
-	patch.Poll, patch.RemovePoll = in.Body.Poll, in.Body.RemovePoll
+	patch.Poll, patch.RemovePoll, patch.Data = in.Body.Poll, in.Body.RemovePoll, in.Body.Data
 	if in.Body.Text != "" {
 		patch.Text = &in.Body.Text
 	}

@@ -129,6 +129,7 @@ func (a *api) signUp(ctx context.Context, in *struct {
 	b := in.Body
 	s, err := a.Users.Create(ctx, social.NewUser{
 		Username: b.Username, Password: b.Password, DisplayName: b.DisplayName, Bio: b.Bio, Email: b.Email, Device: b.Device, Invite: b.Invite, Reason: b.Reason, Proof: b.Proof, Key: b.Key,
+		Data: b.Data,
 	})
 	if err != nil {
 		return nil, err

@@ -20,6 +20,8 @@ type BulkUser struct {
 	CreatedAt    *time.Time      `json:"created_at,omitempty" doc:"Defaults to the time of the import."`
 	PasswordHash string          `json:"password_hash,omitempty" doc:"An Argon2id hash in PHC format, or a bcrypt hash, which is replaced at the next login. Without one, the account cannot log in. A later line with the same ID can set the hash of an account that has none."`
 	Email        string          `json:"email,omitempty" doc:"Treated as confirmed, so it can receive password reset codes. A later line with the same ID can set the address of an account that has never had one."`
+
+	Data Data `json:"data,omitempty"`
 }
 
 // BulkFollow makes an account follow another.
@@ -40,6 +42,8 @@ type BulkPost struct {
 	ReplyTo    string     `json:"reply_to,omitempty" doc:"The ID of the parent post, in the source system or here."`
 	CreatedAt  *time.Time `json:"created_at,omitempty" doc:"Defaults to the time of the import."`
 	LocalOnly  bool       `json:"local_only,omitempty" doc:"Keeps the post from other servers. A reply to such a post is always local-only."`
+
+	Data Data `json:"data,omitempty"`
 }
 
 // BulkLike makes an account like a post.

@@ -115,6 +115,8 @@ type Report struct {
 
 	HTML string `json:"html,omitempty" doc:"The text as sanitized HTML, if the post had html and is not very long."`
 
+	Data Data `json:"data,omitempty" doc:"The data of the post or profile at the time. It is kept like text."`
+
 	Server    string `json:"server,omitempty" doc:"The other server that has sent the report. reporter is then the account with which it signs."`
 	Forwarded bool   `json:"forwarded,omitempty" doc:"Whether the report was passed on to the account's server."`
 

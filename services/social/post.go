@@ -60,6 +60,8 @@ type Post struct {
 	Pinned         bool   `json:"pinned,omitempty" doc:"Whether the post is pinned to the author's profile."`
 	Language       string `json:"language,omitempty" doc:"The language that the author gave, as a BCP 47 tag such as en or pt-BR."`
 
+	Data Data `json:"data,omitempty"`
+
 	Origin    *Origin `json:"origin,omitempty" doc:"Set for a post of another server, but not for its reposts."`
 	LocalOnly bool    `json:"local_only,omitempty" doc:"Whether the post is kept from other servers."`
 	// QuoteApproval is the URI with which another server has approved Quote, if any.
@@ -129,6 +131,8 @@ type NewPost struct {
 	ReplyPolicy ReplyPolicy `json:"reply_policy,omitempty" enum:"anyone,followers,mentioned" doc:"Who may reply. You and the accounts that you mention always can. If omitted, your default applies."`
 
 	LocalOnly bool `json:"local_only,omitempty" doc:"Keeps the post from other servers. Replies to such a post, and quotes of it, are always local-only."`
+
+	Data Data `json:"data,omitempty"`
 
 	// The node sets the remaining fields. They are not part of a request.
 
@@ -263,6 +267,8 @@ type PostPatch struct {
 
 	QuotePolicy QuotePolicy // unchanged when empty
 
+	Data *Data // replaces all of it; none when empty
+
 	// Poll adds or replaces the poll, and keeps its end if EndsAt is zero. Votes are discarded if its
 	// options or Multiple change. Without Poll or RemovePoll, the text and media of a poll with votes cannot change.
 	Poll       *NewPoll
@@ -282,6 +288,8 @@ type PostVersion struct {
 	Poll           *NewPoll `json:"poll,omitempty"`
 	// Media is nil if there are none. It is a pointer so that versions can be compared.
 	Media *[]Media `json:"media,omitempty" nullable:"false" doc:"Those of the version's media that the post still has."`
+
+	Data Data `json:"data,omitempty"`
 }
 
 // PostFilter selects posts of a list. The zero value of each field excludes nothing.

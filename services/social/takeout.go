@@ -23,6 +23,7 @@ type ArchivedDetails struct {
 	Sensitive      bool     `json:"sensitive,omitempty"`
 	Poll           *NewPoll `json:"poll,omitempty"`
 	Media          []int    `json:"media,omitempty"` // positions among the post's media, from 0
+	Data           Data     `json:"data,omitempty"`
 }
 
 // ArchivedVote is an account's vote in the poll of a post.

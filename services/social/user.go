@@ -49,6 +49,8 @@ type User struct {
 	// Aliases is nil if there are none.
 	Aliases *[]string `json:"aliases,omitempty" nullable:"false" doc:"The ActivityPub IDs of the owner's other accounts, which may move their followers to this one."`
 	MovedTo string    `json:"moved_to,omitempty" doc:"The ID of the account to which this one has moved. It takes no new followers."`
+
+	Data Data `json:"data,omitempty"`
 }
 
 // Name returns the username as it is claimed and compared. One that came from another server may have capitals.
@@ -84,7 +86,8 @@ type NewUser struct {
 	Password    string
 	DisplayName string // the username when empty
 	Bio         string
-	Email       string           // optional; it is sent a confirmation code
+	Email       string // optional; it is sent a confirmation code
+	Data        Data
 	Device      string           // names the login that comes with the account
 	Invite      string           // the code of an invitation
 	Reason      string           // for moderators who approve sign-ups
@@ -118,6 +121,8 @@ type UserPatch struct {
 	Unindexed      *bool `json:"unindexed,omitempty" doc:"Whether your posts are excluded from other people's search results."`
 	PrivateFollows *bool `json:"private_follows,omitempty" doc:"Whether only you can list your followers, follows and friends. You still appear in other people's lists."`
 	Bot            *bool `json:"bot,omitempty" doc:"Whether your account is marked as automated."`
+
+	Data *Data `json:"data,omitempty"` // replaces all of it; none when empty
 }
 
 // Notice informs an account's owner of what the system or a moderator did to the account.

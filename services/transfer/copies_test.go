@@ -267,6 +267,7 @@ func fillEveryField(s *simcluster.Simulation, ada, bob *simcluster.Account, befo
 		"display_name": "Ada", "bio": "counts", "avatar": "https://example.org/a", "header": "https://example.org/h",
 		"fields": []object{{"name": "web", "value": "example.org"}}, "locked": true, "unsearchable": true,
 		"undiscoverable": true, "unindexed": true, "private_follows": true, "bot": true,
+		"data": object{"shoes": 2},
 	})
 	earlier := social.Post{ID: social.NewID(1, time.Now().Add(-time.Hour)), Text: "from elsewhere", Visibility: social.Public}
 	earlier.Poll = (&social.NewPoll{Options: []string{"was", "were"}, EndsAt: time.Now().Add(-time.Minute)}).Poll()
@@ -274,6 +275,7 @@ func fillEveryField(s *simcluster.Simulation, ada, bob *simcluster.Account, befo
 	theirs := do(bob, "POST", "/v1/posts", object{"text": "theirs"})
 	first := do(ada, "POST", "/v1/posts", object{
 		"text": "#tea for @bob", "content_warning": "hot", "sensitive": true, "quote": theirs, "language": "en", "quote_policy": "followers", "reply_policy": "followers", "local_only": true,
+		"data":  object{"km": 5.2},
 		"media": []string{do(ada, "POST", "/v1/media?description=dark", picture.String())},
 	})
 	const wav = "RIFF\x2c\x01\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00data\x08\x01\x00\x00" // 264 samples

@@ -19,6 +19,8 @@ import (
 
 var at = time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC)
 
+const data = `{"run":9223372036854775807,"km":5.20}`
+
 // write writes ada to one partition and her posts to another, and returns the row count of the
 // second.
 func write(t *testing.T, f *Folder) int {
@@ -28,7 +30,7 @@ func write(t *testing.T, f *Folder) int {
 		{social.User{ID: "U", Username: "ada", CreatedAt: at}},
 		{
 			social.Post{ID: "P", Author: "U", Text: "Hi", Visibility: social.Public, CreatedAt: at, EditedAt: &at, Tags: []string{"tea", "grape"}},
-			social.Post{ID: "Q", Author: "U", Text: "\"Ho\"\n", Visibility: social.Public, CreatedAt: at},
+			social.Post{ID: "Q", Author: "U", Text: "\"Ho\"\n", Visibility: social.Public, CreatedAt: at, Data: data},
 		},
 	} {
 		p := f.Part(partition)
@@ -76,6 +78,7 @@ func TestParquetFileHasColumnsOfItsTable(t *testing.T) {
 		ReplyTo  *string    `parquet:"reply_to_id"`
 		Created  time.Time  `parquet:"created_at,timestamp"`
 		EditedAt *time.Time `parquet:"edited_at,timestamp"`
+		Data     *string    `parquet:"data"`
 	}
 	posts, err := parquet.ReadFile[post](filepath.Join(dir, "posts", "part-00001.parquet"))
 	if err != nil {
@@ -83,7 +86,10 @@ func TestParquetFileHasColumnsOfItsTable(t *testing.T) {
 	}
 	if len(posts) != 2 || posts[0].Author != "U" || posts[0].EditedAt == nil || !posts[0].EditedAt.Equal(at) || posts[0].ReplyTo != nil ||
 		posts[1].Text != "\"Ho\"\n" || posts[1].EditedAt != nil || !posts[1].Created.Equal(at) {
-		t.Errorf("%+v", posts)
+		t.Fatalf("%+v", posts)
+	}
+	if posts[0].Data != nil || posts[1].Data == nil || *posts[1].Data != data {
+		t.Errorf("the data of %+v has changed", posts)
 	}
 }
 

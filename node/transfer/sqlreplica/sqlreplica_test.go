@@ -65,6 +65,7 @@ var conformanceTests = map[string]func(t *testing.T, to string){
 	"a reset removes the part alone":                resetRemovesOnlyItsSpan,
 	"two replicas do not share tables":              twoReplicasDoNotShareTables,
 	"a later build adds what the tables lack":       laterBuildExtendsSchema,
+	"an earlier replica gains the column data":      earlierReplicaGainsData,
 	"tables of another program stay as they are":    foreignTablesAreUntouched,
 	"another choice of posts fills the tables anew": changingDirectRefillsTables,
 	"the question in the manual is answered":        manualQueryWorks,
@@ -214,6 +215,31 @@ func laterBuildExtendsSchema(t *testing.T, to string) {
 	}
 	if got := again.queryText(t, "SELECT username FROM users WHERE NOT locked AND origin_domain IS NULL AND id IN (SELECT author_id FROM posts WHERE NOT local_only)", 1); got != "bob" {
 		t.Errorf("the new columns select %q", got)
+	}
+}
+
+func earlierReplicaGainsData(t *testing.T, to string) {
+	m := open(t, to)
+	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
+	m.change(t, "ALTER TABLE posts DROP COLUMN data", "ALTER TABLE users DROP COLUMN data",
+		"UPDATE grapevine_replica SET shape = replace(shape, ' data', '')")
+	if err := m.Close(); err != nil {
+		t.Fatal(err)
+	}
+	const data = `{"run":9223372036854775807,"km":5.20,"note":"<3"}`
+	again, id := open(t, to), social.NewID(3, at)
+	again.follow(t, &script{lines: []client.Change{
+		put("", social.TypeUser, ada, social.User{ID: ada, Username: "ada", CreatedAt: at, Data: data}),
+		put("", social.TypePost, id, social.Post{ID: id, Author: ada, CreatedAt: at, Data: data}),
+		post("", social.NewID(4, at), ada), mark("3", 0),
+	}})
+	run := "p.data ->> 'run'"
+	if !strings.HasPrefix(to, "sqlite:") {
+		run = "p.data::jsonb ->> 'run'"
+	}
+	got := again.queryText(t, "SELECT u.data, p.data, "+run+" FROM users u, posts p WHERE p.data IS NOT NULL", 3)
+	if want := data + " " + data + " 9223372036854775807"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

@@ -10,6 +10,9 @@ import (
 	"grapevine/services/social"
 )
 
+// appData is text, because a JSON column may respell numbers and reorder keys.
+var appData = Column{Name: "data", Kind: Text, Optional: true, Doc: "An app's own JSON object, as text."}
+
 // all declares the tables. Column names and kinds must not change, since external programs read
 // them; new columns are optional and come last.
 var all = []*Table{
@@ -37,13 +40,16 @@ var all = []*Table{
 			{Name: "moved_to", Kind: Text, Optional: true, Doc: "The ID of the account to which this one has moved."},
 			{Name: "is_group", Kind: Boolean, Optional: true, Doc: "Whether it is a group on another server."},
 			{Name: "bio_html", Kind: Text, Optional: true, Doc: "The bio as sanitized HTML, for an account of another server. Null if that would add nothing."},
+			appData,
 		},
 		Indexes: []string{"username", "created_at"},
 		rows: of(func(u *social.User) [][]any {
 			origin := cmp.Or(u.Origin, new(social.Origin))
 			return one(u.ID, u.Username, u.DisplayName, u.Bio, optional(u.Avatar), optional(u.Header), u.CreatedAt,
 				optional(string(u.Standing)), u.Locked, u.Unsearchable, cmp.Or(string(u.Role), "member"),
-				u.Undiscoverable, u.Unindexed, u.PrivateFollows, u.Bot, optional(origin.URI), optional(origin.URL), optional(origin.Domain), optional(u.MovedTo), u.Group, optional(u.BioHTML))
+				u.Undiscoverable, u.Unindexed, u.PrivateFollows, u.Bot,
+				optional(origin.URI), optional(origin.URL), optional(origin.Domain), optional(u.MovedTo), u.Group,
+				optional(u.BioHTML), optional(string(u.Data)))
 		}),
 	},
 	{
@@ -86,13 +92,15 @@ var all = []*Table{
 			{Name: "local_only", Kind: Boolean, Optional: true, Doc: "Whether the post is kept from other servers."},
 			{Name: "html", Kind: Text, Optional: true, Doc: "The current text as sanitized HTML, for a post of another server. Null if that would add nothing."},
 			{Name: "reply_policy", Kind: Text, Optional: true, Doc: "Who may reply to the post: followers or mentioned. Null for everyone."},
+			appData,
 		},
 		Indexes: []string{"author_id", "created_at", "reply_to_id", "quote_id"},
 		rows: of(func(p *social.Post) [][]any {
 			origin := cmp.Or(p.Origin, new(social.Origin))
 			return one(p.ID, p.Author, p.Text, string(p.Visibility), optional(p.ReplyTo), p.CreatedAt, when(p.EditedAt), when(p.ImportedAt),
 				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned, optional(p.Language), optional(string(p.QuotePolicy)),
-				optional(origin.URI), optional(origin.URL), optional(origin.Domain), p.LocalOnly, optional(p.HTML), optional(string(p.ReplyPolicy)))
+				optional(origin.URI), optional(origin.URL), optional(origin.Domain), p.LocalOnly, optional(p.HTML),
+				optional(string(p.ReplyPolicy)), optional(string(p.Data)))
 		}),
 	},
 	{

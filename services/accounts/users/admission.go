@@ -26,6 +26,7 @@ func admission(u *social.User, reason string, a social.Admission) (fields []stor
 		u.Standing, fields = social.Pending, append(fields, schema.Flag(schema.FieldPending, true))
 		ms = append(ms, schema.FileReport(social.Report{
 			ID: u.ID, Kind: social.ReportSignUp, State: social.ReportOpen, CreatedAt: u.CreatedAt, User: u.ID, Username: u.Username, Reason: reason, Comment: u.Bio, Summary: a.Why,
+			Data: u.Data,
 		})...)
 		ms = append(ms, schema.Timer{At: u.CreatedAt, Kind: schema.ReportFiled, Subject: u.ID}.Put())
 	}

@@ -29,11 +29,16 @@ func Imported(u social.User, now time.Time) (ms []store.Mutation, username strin
 	if _, err := pictureRemovals(social.User{}, patch); err != nil {
 		return nil, "", err
 	}
+	if u.Data, err = social.ParseData(u.Data); err != nil {
+		return nil, "", err
+	}
 	if u.CreatedAt.After(now.Add(time.Minute)) {
 		return nil, "", social.InvalidField("created_at", "is in the future")
 	}
 	account := store.Mutation{Key: schema.User(u.ID), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeUser(u)}
-	for id, value := range map[uint8]string{schema.FieldAvatar: u.Avatar, schema.FieldHeader: u.Header} {
+	for id, value := range map[uint8]string{
+		schema.FieldAvatar: u.Avatar, schema.FieldHeader: u.Header, schema.FieldData: string(u.Data),
+	} {
 		if value != "" {
 			account.Fields = append(account.Fields, store.FieldValue{ID: id, Value: []byte(value)})
 		}

@@ -33,6 +33,13 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if err := validatePatch(patch); err != nil {
 		return social.User{}, err
 	}
+	if patch.Data != nil {
+		data, err := social.ParseData(*patch.Data)
+		if err != nil {
+			return social.User{}, err
+		}
+		patch.Data = &data
+	}
 	u, err := txn.Result(ctx, who.User, func(tx context.Context) (social.User, error) { return s.Own(tx, who, ref) })
 	if err != nil {
 		return social.User{}, err
@@ -106,6 +113,7 @@ func edit(user string, patch social.UserPatch) store.Mutation {
 	set(schema.FieldBio, patch.Bio)
 	set(schema.FieldAvatar, patch.Avatar)
 	set(schema.FieldHeader, patch.Header)
+	set(schema.FieldData, (*string)(patch.Data))
 	if patch.Fields != nil {
 		m.Fields = append(m.Fields, store.FieldValue{ID: schema.FieldProfile, Value: schema.EncodeProfile(*patch.Fields)})
 	}
@@ -226,6 +234,7 @@ func patched(u social.User, patch social.UserPatch) social.User {
 	set(&u.Bio, patch.Bio)
 	set(&u.Avatar, patch.Avatar)
 	set(&u.Header, patch.Header)
+	u.Data = *cmp.Or(patch.Data, &u.Data)
 	for _, f := range patchedFlags(&u, patch) {
 		*f.is = *f.wanted
 	}

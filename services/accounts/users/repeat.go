@@ -118,7 +118,7 @@ func (s *Service) resume(ctx context.Context, n social.NewUser, id string) (soci
 		}
 	}
 	u := social.User{
-		ID: id, Username: n.Username, DisplayName: n.DisplayName, Bio: n.Bio,
+		ID: id, Username: n.Username, DisplayName: n.DisplayName, Bio: n.Bio, Data: n.Data,
 		CreatedAt: social.TimeOf(id).Truncate(time.Millisecond),
 	}
 	// The claim belongs to the earlier request: this one must not release it.

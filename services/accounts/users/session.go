@@ -36,6 +36,9 @@ func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session,
 	if n.Language, err = social.ParseLanguage(n.Language); err != nil {
 		return social.Session{}, err
 	}
+	if n.Data, err = social.ParseData(n.Data); err != nil {
+		return social.Session{}, err
+	}
 	if n.Email != "" {
 		if n.Email, err = addressOf(n.Email); err != nil {
 			return social.Session{}, err
@@ -73,7 +76,7 @@ func (s *Service) signUp(ctx context.Context, n social.NewUser) (social.Session,
 	}
 	now := s.now()
 	u := social.User{
-		ID: social.NewID(slot, now), Username: n.Username,
+		ID: social.NewID(slot, now), Username: n.Username, Data: n.Data,
 		DisplayName: n.DisplayName, Bio: n.Bio, CreatedAt: now.UTC().Truncate(time.Millisecond),
 	}
 	claimed, err := s.claim(ctx, u.Username, u.ID, n.Key)
@@ -111,6 +114,9 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 	}
 	if n.Language != "" {
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldDefaultLanguage, n.Language))
+	}
+	if u.Data != "" {
+		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldData, string(u.Data)))
 	}
 	languages := social.Languages(n.Language).Then(social.RequestLanguages(ctx))
 	if n.HasVerifiedEmail() {
@@ -269,5 +275,6 @@ func accountOf(id string, rows []crdt.Row) (a account, err error) {
 }
 
 func isRefusal(err error) bool {
-	return slices.Contains([]social.Kind{social.Forbidden, social.Conflict, social.Invalid}, social.KindOf(err))
+	return errors.Is(err, social.ErrUpgrading) ||
+		slices.Contains([]social.Kind{social.Forbidden, social.Conflict, social.Invalid}, social.KindOf(err))
 }

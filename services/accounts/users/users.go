@@ -278,7 +278,7 @@ func profileSize(u *social.User) int {
 	if u == nil {
 		return 0
 	}
-	size := 256 + len(u.DisplayName) + len(u.Bio) + len(u.Avatar) + len(u.Header)
+	size := 256 + len(u.DisplayName) + len(u.Bio) + len(u.Avatar) + len(u.Header) + len(u.Data)
 	if size += len(u.BioHTML); u.Fields != nil {
 		for i := range *u.Fields {
 			size += 256 + len(u.FieldHTML(i))

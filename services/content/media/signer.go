@@ -82,8 +82,9 @@ func holdsURL(name string) bool {
 	return strings.HasSuffix(name, "_url") && name != "remote_url" // another server chooses that
 }
 
-// isOpaque reports whether a JSON member of this name holds a client's own JSON, as those of a job do.
-func isOpaque(name string) bool { return name == "payload" || name == "result" }
+// isOpaque reports whether a JSON member of this name holds a client's own JSON, as those of a job and the data of
+// a post or a profile do. So an event must be signed before it is put into the data of its envelope.
+func isOpaque(name string) bool { return name == "payload" || name == "result" || name == "data" }
 
 // SignJSON returns a JSON document with its media URLs signed, if they need it. Those are the URLs
 // that begin with base, which is empty for paths. Users' texts stay as they are, even if they look

@@ -42,6 +42,7 @@ func TestOnlyMediaURLsInJSONAreSigned(t *testing.T) {
 		{"", `{"media":[{"url":"SIGNED","description":"BARE","preview_url":"SIGNED"}],"text":"\"url\":\"BARE\""}` + "\n"},
 		{"", `{"media":["SIGNED","SIGNED"],"rules":["url","BARE"],"url":"BARE/more"}`},
 		{"", `{"payload":{"url":"BARE"},"result":[{"avatar":"BARE"}],"avatar":"SIGNED"}`},
+		{"", `{"data":{"url":"BARE","media":["BARE"]},"media":[{"url":"SIGNED"}]}`},
 		{"", `{"url":"BARE","cut off`},
 		{"https://a.example", `[{"avatar_static":"https://a.example` + `SIGNED","header":"https://b.exampleBARE","url":"BARE"}]`},
 	} {

@@ -203,9 +203,12 @@ func (im *importer) skipReason(p social.ArchivedPost) string {
 	_, isID := social.SlotOf(p.ID)
 	_, repeated := im.ids[p.ID]
 	current := social.NewPost{Text: p.Text, Visibility: p.Visibility, Media: mediaIDs(p), ContentWarning: p.ContentWarning, Quote: p.Quote, QuotePolicy: p.QuotePolicy, ReplyPolicy: p.ReplyPolicy}
+	_, inData := social.ParseData(p.Data)
 	switch {
 	case p.RepostOf != "":
 		return social.SkipNotImportable
+	case inData != nil:
+		return social.SkipInvalid
 	case !isID, validate(current) != nil, p.EditedAt != nil && validateTexts(p.OriginalText, "") != nil:
 		return social.SkipInvalid
 	case p.EditedAt != nil && !im.validEditTime(p.ID, *p.EditedAt), validatePoll(withoutVotes(p.Poll), time.Time{}) != nil:
@@ -319,7 +322,8 @@ func (im *importer) write(ctx context.Context, posts []social.ArchivedPost) erro
 			return err
 		}
 		ms := importMutations(p, im.ids[p.ID], im.who.User, media, at)
-		if err := next.add(ctx, im.rows, len(p.OriginalText)+len(strings.Join(p.Texts(), "")), ms...); err != nil {
+		size := len(p.OriginalText) + len(strings.Join(p.Texts(), "")) + len(p.Data)
+		if err := next.add(ctx, im.rows, size, ms...); err != nil {
 			return err
 		}
 	}
@@ -363,6 +367,7 @@ func importMutations(p social.ArchivedPost, id, author string, media []social.Me
 	first.Sensitive, first.LocalOnly = first.Sensitive || hasMediaAndWarning(first), p.LocalOnly
 	first.QuotePolicy, first.ReplyPolicy = quotePolicy(p.Visibility, p.QuotePolicy), p.ReplyPolicy.Limit()
 	first.Language, _ = social.ParseLanguage(p.Language) // an invalid one is dropped
+	first.Data, _ = social.ParseData(p.Data)             // skipReason has accepted it
 	fields := append(schema.Named(p.Text, nil), store.FieldValue{ID: schema.FieldImported, Value: schema.EncodeTime(at)})
 	if p.EditedAt != nil {
 		first.Text = p.OriginalText

@@ -26,7 +26,9 @@ func (s *Service) ArchiveEdits(ctx context.Context, p social.ArchivedPost, visit
 		}
 		edit := social.ArchivedEdit{Post: p.ID, At: versions[0].At, Text: versions[0].Text}
 		if d := e.replaced; d != nil {
-			edit.Replaced = &social.ArchivedDetails{ContentWarning: d.ContentWarning, Sensitive: d.Sensitive, Poll: d.Poll}
+			edit.Replaced = &social.ArchivedDetails{
+				ContentWarning: d.ContentWarning, Sensitive: d.Sensitive, Poll: d.Poll, Data: d.Data,
+			}
 			for i, m := range p.Media {
 				if slices.Contains(d.Media, m.ID) {
 					edit.Replaced.Media = append(edit.Replaced.Media, i)
@@ -91,6 +93,9 @@ func (im *importer) checkEdit(ctx context.Context, e social.ArchivedEdit) error 
 	if err := cmp.Or(validateTexts(e.Text, ""), validateTexts("", d.ContentWarning), validatePoll(d.Poll, time.Time{})); err != nil {
 		return err
 	}
+	if _, err := social.ParseData(d.Data); err != nil {
+		return err
+	}
 	return im.vet(ctx, social.Post{Author: im.who.User, Text: e.Text, ContentWarning: d.ContentWarning, Poll: d.Poll.Poll(), ImportedAt: new(im.now())}, false)
 }
 
@@ -105,6 +110,7 @@ func (im *importer) addEdit(ctx context.Context, to *batch, key store.Key, e soc
 		return err
 	}
 	d := schema.Details{ContentWarning: e.Replaced.ContentWarning, Sensitive: e.Replaced.Sensitive, Poll: e.Replaced.Poll}
+	d.Data, _ = social.ParseData(e.Replaced.Data) // checkEdit has accepted it
 	for i, m := range p.Media {
 		if slices.Contains(e.Replaced.Media, i) {
 			d.Media = append(d.Media, m.ID)

@@ -87,13 +87,13 @@ func (v *view) show(a additions, entities []text.Entity, poll *social.Poll, filt
 	return p
 }
 
-// textBytes returns the size of the texts of a post, which may be nil, and of the post that it quotes.
+// textBytes returns the size of the texts and data of a post, which may be nil, and of the post that it quotes.
 func textBytes(p *social.Post) (size int) {
 	for ; p != nil; p = p.Quoted {
 		for _, t := range p.Texts() {
 			size += len(t)
 		}
-		size += len(p.HTML)
+		size += len(p.HTML) + len(p.Data)
 	}
 	return size
 }

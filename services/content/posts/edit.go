@@ -77,6 +77,9 @@ func (s *Service) applyPatch(tx context.Context, who social.Identity, stored soc
 		}
 	}
 	setWarning(p, patch, &edit[0])
+	if err := setData(p, patch.Data, &edit[0]); err != nil {
+		return nil, err
+	}
 	if err := cmp.Or(setLanguage(p, patch.Language, &edit[0]), s.setQuotePolicy(p, patch.QuotePolicy, &edit[0])); err != nil {
 		return nil, err
 	}
@@ -120,6 +123,18 @@ func setLanguage(p *social.Post, to *string, m *store.Mutation) error {
 	language, err := social.ParseLanguage(*to)
 	if language != p.Language {
 		p.Language, m.Fields = language, append(m.Fields, schema.Text(schema.FieldLanguage, language))
+	}
+	return err
+}
+
+// setData replaces the data of p unless to is nil, and adds that to the mutation of its row.
+func setData(p *social.Post, to *social.Data, m *store.Mutation) error {
+	if to == nil {
+		return nil
+	}
+	data, err := social.ParseData(*to)
+	if data != p.Data {
+		p.Data, m.Fields = data, append(m.Fields, schema.Text(schema.FieldData, string(data)))
 	}
 	return err
 }

@@ -145,6 +145,7 @@ func (h *history) load(ctx context.Context, ids []string) ([]social.PostVersion,
 func detailsOf(p social.Post) *schema.Details {
 	return &schema.Details{
 		ContentWarning: p.ContentWarning, Sensitive: p.Sensitive, Poll: withoutVotes(p.Poll), Media: mediaIDs(social.ArchivedPost{Post: p}), HTML: p.HTML,
+		Data: p.Data,
 	}
 }
 
@@ -157,7 +158,7 @@ func (h *history) addDetails(v *social.PostVersion, id string) {
 		}
 		d = cmp.Or(e.replaced, d)
 	}
-	v.ContentWarning, v.Sensitive, v.Poll, v.HTML = d.ContentWarning, d.Sensitive, d.Poll, d.HTML
+	v.ContentWarning, v.Sensitive, v.Poll, v.HTML, v.Data = d.ContentWarning, d.Sensitive, d.Poll, d.HTML, d.Data
 	media := slices.DeleteFunc(slices.Clone(h.post.Media), func(m social.Media) bool { return !slices.Contains(d.Media, m.ID) })
 	if len(media) > 0 {
 		// A moderator may have marked them since.

@@ -20,6 +20,10 @@ func (s *Service) Imported(p social.Post, called map[string]string, now time.Tim
 	if err := validate(social.NewPost{Text: p.Text, Visibility: p.Visibility}); err != nil {
 		return p, nil, err
 	}
+	var err error
+	if p.Data, err = social.ParseData(p.Data); err != nil {
+		return p, nil, err
+	}
 	if p.CreatedAt.After(now.Add(clockSlack)) {
 		return p, nil, social.InvalidField("created_at", "is in the future")
 	}

@@ -115,17 +115,18 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 
 var errAnonymous = social.Errorf(social.Unauthenticated, "log in to post")
 
-// prepare validates a new post by who, and normalizes its text and language.
+// prepare validates a new post by who, and normalizes its text, language and data.
 func prepare(who social.Identity, n *social.NewPost) error {
 	if who.Anonymous() {
 		return errAnonymous
 	}
 	n.Text = text.Lines(n.Text)
-	var err error
-	n.Language, err = social.ParseLanguage(n.Language)
+	var inLanguage, inData error
+	n.Language, inLanguage = social.ParseLanguage(n.Language)
+	n.Data, inData = social.ParseData(n.Data)
 	checked := *n
 	checked.Visibility = cmp.Or(n.Visibility, social.Direct) // compose finds the real one
-	return cmp.Or(validate(checked), err)
+	return cmp.Or(validate(checked), inLanguage, inData)
 }
 
 func validate(n social.NewPost) error {
@@ -184,7 +185,7 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 		Author: who.User, Text: n.Text, ReplyTo: parent.ID, ReplyToAuthor: parent.Author,
 		Visibility: n.Visibility, Mentions: union(mentions, to), To: to,
 		Tags: text.TagsOf(found), Entities: found, Sensitive: n.Sensitive,
-		ContentWarning: n.ContentWarning, Quote: n.Quote, Language: n.Language,
+		ContentWarning: n.ContentWarning, Quote: n.Quote, Language: n.Language, Data: n.Data,
 		QuotePolicy: quotePolicy(n.Visibility, n.QuotePolicy), ReplyPolicy: n.ReplyPolicy.Limit(), LocalOnly: n.LocalOnly,
 	}
 	if p.Visibility.Open() {

@@ -19,6 +19,9 @@ var errNoInvite = &social.Error{Kind: social.Forbidden, Field: "invite", Detail:
 
 // Precheck returns the error with which Admit would reject a sign-up now.
 func (s *Service) Precheck(ctx context.Context, n social.NewUser) error {
+	if n.Data != "" && !s.Version.Enables(schema.AppData) { // before the name is claimed and the invitation used
+		return social.ErrUpgrading
+	}
 	_, _, err := s.checkSignUp(ctx, n)
 	return err
 }

@@ -97,6 +97,7 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 	u.Undiscoverable, u.Unindexed = IsSet(row, FieldUndiscoverable), IsSet(row, FieldUnindexed)
 	u.PrivateFollows, u.Bot = IsSet(row, FieldPrivateFollows), IsSet(row, FieldBot)
 	u.Role, u.Standing = social.Role(TextOf(row, FieldRole)), StandingOf(row)
+	u.Data = social.Data(TextOf(row, FieldData))
 	if u.DisplayName == "" {
 		u.DisplayName = u.Username
 	}

@@ -25,6 +25,8 @@ func CaseEntry(user, action, subject string) store.Key {
 type Case struct {
 	// Text is that of the report, unless Removed has the same.
 	Text string `json:"text,omitempty"`
+	// Data is that of the report, or else of the content.
+	Data social.Data `json:"data,omitempty"`
 	// Copies maps the IDs of files to those of their copies, which have FieldAction.
 	Copies  map[string]string `json:"copies,omitempty"`
 	Removed Publishable       `json:"removed,omitzero"`

@@ -97,6 +97,8 @@ var (
 	FieldJobErrors   = field(Field{Number: 3, Name: "errors"}, FamilyJob)
 	FieldJobOrigin   = field(Field{Number: 4, Name: "origin"}, FamilyJob) // of a job whose id is derived from an Idempotency-Key
 	FieldJobProgress = field(Field{Number: 70, Name: "progress"}, FamilyJob)
+	// See PendingPostFields.
+	FieldPostHasData = field(Field{Number: 130, Name: "post has data", Feature: AppData}, FamilyJob)
 
 	FamilyJobPlace = family(Kind{Number: 72, Name: "job index", Key: Parts{userID("user"), label("queue"), label("place")},
 		Origin: source, Lifetime: withQueue, Handler: nobody,

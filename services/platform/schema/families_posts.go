@@ -49,6 +49,8 @@ var (
 
 	// When a post that was hidden was first written: see WrittenAt.
 	FieldFirstWritten = field(Field{Number: 122, Name: "first written at", Feature: WholeCases}, FamilyPost)
+	// A social.Data.
+	FieldData = field(Field{Number: 130, Name: "data", Feature: AppData}, FamilyPost, FamilyUser)
 
 	// Its fields list what is derived from the post, because the row outlives the post.
 	FamilyAuthorPost = family(Kind{Number: 7, Name: "posts of the author", Key: Parts{userID("user"), postID("post")},

@@ -199,6 +199,7 @@ type Details struct {
 	Sensitive      bool            `json:"sensitive,omitempty"`
 	Media          []string        `json:"media,omitempty"` // their ids
 	Poll           *social.NewPoll `json:"poll,omitempty"`
+	Data           social.Data     `json:"data,omitempty"`
 	HTML           string          `json:"-"` // in FieldReplacedMarkup, since JSON could triple its size
 }
 
@@ -395,6 +396,7 @@ func Extras(p social.Post) (fields []store.FieldValue) {
 		Flag(FieldUnlisted, p.Visibility == social.Unlisted), Text(FieldLanguage, p.Language),
 		Text(FieldQuotePolicy, string(p.QuotePolicy)), Flag(FieldLocalOnly, p.LocalOnly),
 		Text(FieldInGroup, p.Group), Flag(FieldMissingParent, p.MissingParent), Text(FieldReplyPolicy, string(p.ReplyPolicy)),
+		Text(FieldData, string(p.Data)),
 	} {
 		if len(f.Value) > 0 {
 			fields = append(fields, f)
@@ -413,6 +415,7 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 	p.LocalOnly, p.QuoteApproval, p.ReplyTo = IsSet(row, FieldLocalOnly), TextOf(row, FieldQuoteApproval), cmp.Or(p.ReplyTo, TextOf(row, FieldLateParent))
 	p.Group, p.MissingParent = TextOf(row, FieldInGroup), p.ReplyTo == "" && IsSet(row, FieldMissingParent)
 	p.CreatedAt = cmp.Or(TimeOf(row, FieldPublished), p.CreatedAt)
+	p.Data = social.Data(TextOf(row, FieldData))
 	if p.Origin, err = decodeOrigin(row); err != nil {
 		return fmt.Errorf("origin of post %s: %w", p.ID, err)
 	}

@@ -63,6 +63,9 @@ var RevocationCopies = feature(Feature{
 	Name: "ending the logins of a revoked application key", Version: 6, Before: written,
 })
 
+// AppData is social.Data.
+var AppData = feature(Feature{Name: "apps' own data on posts and profiles", Version: 6})
+
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 

@@ -334,9 +334,14 @@ func (im *importer) setProfile(ctx context.Context, l profileLine) error {
 		Locked: enableOnly(l.Locked), Unsearchable: enableOnly(l.Unsearchable),
 		Undiscoverable: enableOnly(l.Undiscoverable), Unindexed: enableOnly(l.Unindexed), PrivateFollows: enableOnly(l.PrivateFollows), Bot: enableOnly(l.Bot),
 	})
+	var data *social.Data // an archive without any, such as one of Mastodon, leaves the account's
+	if l.Data != "" {
+		data = &l.Data
+	}
 	if err == nil { // apart from the above, so that a bio that is refused does not leave the account open
 		_, err = im.Users.Update(ctx, im.who, im.who.User, social.UserPatch{
 			DisplayName: &l.DisplayName, Bio: &l.Bio, Avatar: externalURL(l.Avatar), Header: externalURL(l.Header), Fields: cmp.Or(l.Fields, &[]social.ProfileField{}),
+			Data: data,
 		})
 	}
 	if err == nil && len(l.MutedWords) > 0 {

@@ -122,7 +122,8 @@ func (im *importer) scheduled(ctx context.Context, l scheduledLine) error {
 
 // fingerprint identifies a scheduled post whose id has changed, because it has been through another account.
 func fingerprint(at *time.Time, n social.NewPost) string {
-	return social.DerivedID(0, time.UnixMilli(0), string(schema.Document([]any{at, n.Text, n.Visibility, n.To, n.ReplyTo})))
+	parts := []any{at, n.Text, n.Visibility, n.To, n.ReplyTo, n.Data}
+	return social.DerivedID(0, time.UnixMilli(0), string(schema.Document(parts)))
 }
 
 func (im *importer) schedule(ctx context.Context, l scheduledLine) error {
