@@ -43,7 +43,7 @@ func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answe
 	}
 	r := social.Report{
 		ID: schema.AppealID(a.ID), Kind: social.ReportAppeal, Against: a.ID, Post: a.Post, Item: a.Item,
-		Reason: string(a.Action) + ": " + a.Reason, Comment: text.Lines(answer), Text: c.Text,
+		Reason: string(a.Action) + ": " + a.Reason, Comment: text.Lines(answer), Text: c.Text, Data: c.Data,
 	}
 	if err := s.dropPurged(ctx, c.Copies); err != nil {
 		return social.Report{}, err
@@ -53,7 +53,7 @@ func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answe
 	}
 	fields := s.evidenceFields(&r, c.Copies)
 	r, err = s.file(ctx, u, r, fields)
-	r.Text, r.Media = "", nil // which message was reported would show by whom
+	r.Text, r.Data, r.Media = "", "", nil // which message was reported would show by whom
 	if errors.Is(err, store.ErrExists) {
 		err = social.Errorf(social.Conflict, "you have already appealed this; moderators will review your appeal")
 	}
@@ -76,7 +76,7 @@ const (
 )
 
 // wholeCase returns the distinct texts and files of an action and of all reports that it has resolved. If the texts
-// are too long, each is shortened.
+// are too long, each is shortened. The first data is the case's, and any other counts as a text.
 func (s *Service) wholeCase(ctx context.Context, a social.Action) (schema.Case, error) {
 	c, err := s.caseOf(ctx, a)
 	if err != nil {
@@ -85,9 +85,15 @@ func (s *Service) wholeCase(ctx context.Context, a social.Action) (schema.Case, 
 	whole := schema.Case{Copies: map[string]string{}}
 	var texts []string
 	seen := map[string]bool{"": true}
+	addText := func(t string) {
+		if !seen[t] {
+			texts, seen[t] = append(texts, t), true
+		}
+	}
 	add := func(part schema.Case) {
-		if !seen[part.Text] {
-			texts, seen[part.Text] = append(texts, part.Text), true
+		addText(part.Text)
+		if whole.Data = cmp.Or(whole.Data, part.Data); part.Data != whole.Data {
+			addText(string(part.Data))
 		}
 		for _, id := range slices.Sorted(maps.Keys(part.Copies)) {
 			if whole.Copies[id] == "" && len(whole.Copies) < maxAppealFiles {
@@ -96,7 +102,8 @@ func (s *Service) wholeCase(ctx context.Context, a social.Action) (schema.Case, 
 		}
 	}
 	add(c)
-	add(schema.Case{Text: textOf(content(c.Removed).asPost())})
+	removed := content(c.Removed).asPost()
+	add(schema.Case{Text: textOf(removed), Data: removed.Data})
 	r := schema.Below(schema.ActionEvidence(a.User, a.ID), schema.FamilyCaseEntry, "", complaintsAtOnce)
 	for more := true; more; {
 		entries, err := s.Rows.Scan(ctx, r)

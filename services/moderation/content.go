@@ -44,7 +44,7 @@ func (s *Service) findItem(ctx context.Context, item social.Item, user string, i
 
 var errSeveralSubjects = social.InvalidField("post", "excludes message, channel, object and profile, which also exclude each other; set only one")
 
-// asPost returns the author, texts and files of the content.
+// asPost returns the author, texts, data and files of the content.
 func (c content) asPost() (p social.Post) {
 	switch {
 	case c.Post != nil:
@@ -60,7 +60,7 @@ func (c content) asPost() (p social.Post) {
 		return p
 	}
 	u := c.Profile
-	p.Author, p.Text = u.ID, strings.TrimSpace(u.DisplayName+"\n"+u.Bio)
+	p.Author, p.Text, p.Data = u.ID, strings.TrimSpace(u.DisplayName+"\n"+u.Bio), u.Data
 	for _, f := range *cmp.Or(u.Fields, new([]social.ProfileField)) {
 		p.Text += "\n" + f.Name + ": " + f.Value
 	}
@@ -108,10 +108,11 @@ func setTitle(c social.Channel, title string) store.Mutation {
 	return store.Mutation{Key: schema.Channel(owner, id), Op: store.Put, If: store.IfExists, Value: []byte(title)}
 }
 
-// setProfile returns the mutations that replace the texts and pictures of a profile.
+// setProfile returns the mutations that replace the texts, data and pictures of a profile.
 func setProfile(old, u social.User) []store.Mutation {
 	ms := []store.Mutation{schema.Set(schema.User(old.ID),
 		schema.Text(schema.FieldDisplayName, u.DisplayName), schema.Text(schema.FieldBio, u.Bio),
+		schema.Text(schema.FieldData, string(u.Data)),
 		schema.Text(schema.FieldAvatar, u.Avatar), schema.Text(schema.FieldHeader, u.Header),
 		store.FieldValue{ID: schema.FieldProfile, Value: schema.EncodeProfile(*cmp.Or(u.Fields, new([]social.ProfileField)))},
 	)}
@@ -160,6 +161,7 @@ func (c content) restoration(owner social.User, action string, files map[string]
 			u.DisplayName = was.DisplayName
 		}
 		u.Bio, u.Fields, u.Avatar, u.Header = cmp.Or(u.Bio, was.Bio), cmp.Or(u.Fields, was.Fields), cmp.Or(u.Avatar, picture(was.Avatar)), cmp.Or(u.Header, picture(was.Header))
+		u.Data = cmp.Or(u.Data, was.Data)
 		return setProfile(owner, u)
 	}
 	return nil

@@ -79,7 +79,9 @@ func (s *Service) keepEvidence(ctx, tx context.Context, in scope, m target, used
 	if err != nil || !m.isToldOf(a.Action) || a.Action == social.ActDelete {
 		return k, err
 	}
-	c := schema.Case{Text: cmp.Or(report.Text, textOf(p)), Copies: map[string]string{}}
+	c := schema.Case{
+		Text: cmp.Or(report.Text, textOf(p)), Data: cmp.Or(report.Data, p.Data), Copies: map[string]string{},
+	}
 	maps.Copy(c.Copies, report.copies)
 	if a.Action != social.ActPurge {
 		err = s.preserve(ctx, a.ID, p, c.Copies)

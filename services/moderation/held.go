@@ -40,7 +40,7 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 	if err != nil {
 		return job, err
 	}
-	p := social.Post{Text: n.Text, ContentWarning: n.ContentWarning, Poll: n.Poll.Poll()}
+	p := social.Post{Text: n.Text, ContentWarning: n.ContentWarning, Poll: n.Poll.Poll(), Data: n.Data}
 	for _, id := range n.Media {
 		p.Media = append(p.Media, social.Media{ID: id})
 	}

@@ -42,7 +42,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	}
 	r.Item, r.Forwarded = n.Item, n.Forward && u.Origin != nil && s.Policy.KnownFederation().Allows(u.Origin.Domain)
 	if r, err = s.complain(ctx, u, p, r, n.Distinct); !isShown { // or reporting would be a way around a block
-		r.Text, r.HTML, r.Media = "", "", nil
+		r.Text, r.HTML, r.Data, r.Media = "", "", "", nil
 	}
 	return r, err
 }
@@ -120,7 +120,7 @@ func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r 
 // addsTo reports whether a report is more than a repetition: its subject was edited, it is to be forwarded, or distinct
 // is set and it says something else.
 func addsTo(earlier, r social.Report, distinct bool) bool {
-	isEdited := earlier.Text != r.Text || !slices.Equal(earlier.Media, r.Media)
+	isEdited := earlier.Text != r.Text || earlier.Data != r.Data || !slices.Equal(earlier.Media, r.Media)
 	saysMore := earlier.Reason != r.Reason || earlier.Comment != r.Comment
 	return isEdited || r.Forwarded && !earlier.Forwarded || distinct && saysMore
 }
@@ -131,7 +131,7 @@ const maxEvidenceHTML = 12 << 10
 
 // attachPost copies a post into a report, since its author may change or delete it.
 func attachPost(r *social.Report, p social.Post) {
-	r.Text = textOf(p)
+	r.Text, r.Data = textOf(p), p.Data
 	if p.HTML != "" && len(p.HTML) <= maxEvidenceHTML {
 		attached := social.Post{Media: p.Media, Poll: p.Poll}.OtherTexts()
 		r.HTML = text.HTML{}.Paragraphs(p.ContentWarning, nil) + p.HTML + text.HTML{}.Paragraphs(strings.TrimSpace(strings.Join(attached, "\n")), nil)

@@ -68,7 +68,8 @@ type resolutions struct {
 // add resolves a report, and keeps or deletes its evidence, unless the write is full.
 func (w *resolutions) add(c complaint, in scope) {
 	r := c.Report
-	r.State, r.Outcome, r.Text, r.HTML, r.Media, r.ExpiresAt = social.ReportResolved, &in.action, "", "", nil, time.Time{}
+	r.State, r.Outcome, r.ExpiresAt = social.ReportResolved, &in.action, time.Time{}
+	r.Text, r.HTML, r.Data, r.Media = "", "", "", nil
 	ms := append(in.evidenceOf(c),
 		store.Mutation{Key: schema.Report(social.ReportOpen, r.ID), Op: store.Remove},
 		store.Mutation{
@@ -90,7 +91,7 @@ func (w *resolutions) add(c complaint, in scope) {
 
 // evidenceOf returns the mutations that move the evidence of a report to the action's case, or else delete it.
 func (in scope) evidenceOf(c complaint) []store.Mutation {
-	a, entry := in.action, schema.Case{Text: c.Text, Copies: c.copies}
+	a, entry := in.action, schema.Case{Text: c.Text, Data: c.Data, Copies: c.copies}
 	switch {
 	case c.ID == in.inCase:
 		return nil

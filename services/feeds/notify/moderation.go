@@ -100,7 +100,7 @@ func (it item) shownModeration(rows relatedRows, users map[string]social.User) (
 	for _, row := range []crdt.Row{rows[schema.Report(social.ReportResolved, t.RecordID())], rows[schema.Report(social.ReportOpen, t.RecordID())]} {
 		if exists && row.Exists() {
 			r, err := schema.DecodeReport(row)
-			r.Text, r.HTML, r.Media = "", "", nil // the copy of the post needs the scope of reports
+			r.Text, r.HTML, r.Data, r.Media = "", "", "", nil // the copy of the post needs the scope of reports
 			n.Report, n.Reported = &r, &reported
 			return n, err
 		}
