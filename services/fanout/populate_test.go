@@ -191,9 +191,9 @@ func (w *fixture) addDetailedPosts(p population) {
 	w.post(ann, social.NewPost{Media: []string{song.ID}, Visibility: social.Unlisted, Language: "en", QuotePolicy: social.QuoteNobody, ReplyPolicy: social.ReplyMentioned, LocalOnly: true})
 
 	poll, early := &social.NewPoll{Options: []string{"a", "b"}, EndsAt: tomorrow}, w.picture(p, "early")
-	post := w.post(ann, social.NewPost{Text: "one", ContentWarning: "first", Poll: poll})
+	post := w.post(ann, social.NewPost{Text: "one", ContentWarning: "first", Poll: poll, Data: `{"km":1}`})
 	for _, patch := range []social.PostPatch{
-		{Text: new("two"), ContentWarning: new("second"), Media: &[]string{early}},
+		{Text: new("two"), ContentWarning: new("second"), Media: &[]string{early}, Data: new(social.Data(`{"km":2}`))},
 		{Text: new("three"), ContentWarning: new("third"), Media: &[]string{w.picture(p, "late"), early}},
 	} {
 		time.Sleep(time.Second)
@@ -203,6 +203,7 @@ func (w *fixture) addDetailedPosts(p population) {
 	poll.Duration = time.Hour
 	n, err := w.posts.Check(ctx, ann, social.NewPost{
 		Text: "later, @bob", Visibility: social.Followers, To: []string{p.bob.User}, ReplyTo: post, ContentWarning: "soon", Poll: poll, Media: []string{w.picture(p, "scheduled")},
+		Data: `{"km":3}`,
 	}, tomorrow)
 	w.must(err)
 	payload, err := social.JSON(schema.PendingPost(n))
@@ -216,6 +217,7 @@ func (w *fixture) changeSettings(p population) {
 	u, err := w.users.Update(ctx, ann, ann.User, social.UserPatch{
 		DisplayName: new("Ann"), Bio: new("tea"), Header: new("https://example.org/h"), Fields: &[]social.ProfileField{{Name: "web", Value: "example.org"}},
 		Locked: on, Unsearchable: on, Undiscoverable: on, Unindexed: on, PrivateFollows: on, Bot: on,
+		Data: new(social.Data(`{"cups":2}`)),
 	})
 	w.must(err)
 	w.must(p.media.SetPictureFrom(ctx, ann, u, "avatar", w.picture(p, "")))

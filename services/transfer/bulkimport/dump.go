@@ -51,6 +51,8 @@ func normalize(line []byte, zone *time.Location) (kind string, normal []byte, _ 
 			members[name] = json.RawMessage(bytes.ToLower(value))
 		case name == "local_only" && (text == "0" || text == "1"): // as in MySQL and SQLite
 			members[name] = text == "1"
+		case name == "data" && json.Unmarshal(value, &text) == nil && json.Valid([]byte(text)): // from a text column
+			members[name] = json.RawMessage(text)
 		case isNumber && slices.Contains(idMembers, name):
 			whole, fraction, _ := strings.Cut(text, ".")
 			if strings.Trim(fraction, "0") != "" || strings.ContainsAny(whole, "eE") {

@@ -128,7 +128,7 @@ func (t *importer) newPost(l *line, kept string, called map[string]string) ([]st
 	if l.id = kept; kept == "" {
 		l.id = social.DerivedID(slot, at, "bulk", t.source, p.ID)
 	}
-	made := social.Post{ID: l.id, Author: author, Text: p.Text, Visibility: p.Visibility, CreatedAt: at}
+	made := social.Post{ID: l.id, Author: author, Text: p.Text, Visibility: p.Visibility, CreatedAt: at, Data: p.Data}
 	var parent entity
 	if p.ReplyTo != "" {
 		if parent, err = t.postOf(l, "reply_to", p.ReplyTo); err != nil {

@@ -73,6 +73,7 @@ func (t *importer) newAccount(l *line) *newAccount {
 	u := l.user
 	ms, username, err := users.Imported(social.User{
 		ID: l.id, Username: u.Username, DisplayName: u.DisplayName, Bio: u.Bio, Avatar: u.Avatar, Header: u.Header, Fields: u.Fields, CreatedAt: t.when(u.CreatedAt),
+		Data: u.Data,
 	}, t.Now())
 	if l.refused = err; err == nil {
 		var address []store.Mutation

@@ -235,6 +235,7 @@ func (s *Service) resume(ctx context.Context, in social.AccountRestore, saved so
 	fill(schema.FieldBio, u.Bio == "", saved.Bio)
 	fill(schema.FieldAvatar, u.Avatar == "", saved.Avatar)
 	fill(schema.FieldHeader, u.Header == "", saved.Header)
+	fill(schema.FieldData, u.Data == "", string(saved.Data))
 	if saved.Fields != nil {
 		fill(schema.FieldProfile, u.Fields == nil, string(schema.EncodeProfile(*saved.Fields)))
 	}

@@ -172,6 +172,7 @@ func withoutRemovedProfile(row crdt.Row, history schema.History, taken time.Time
 		return row
 	}
 	return withChanges(row, schema.Text(schema.FieldDisplayName, ""), schema.Text(schema.FieldBio, ""),
+		schema.Text(schema.FieldData, ""),
 		schema.Text(schema.FieldAvatar, ""), schema.Text(schema.FieldHeader, ""), schema.Text(schema.FieldProfile, ""))
 }
 

@@ -26,7 +26,7 @@ type circle struct {
 func (w *world) populate() *circle {
 	c := &circle{world: w, ada: w.signUp("ada"), bob: w.signUp("bob"), cy: w.signUp("cy")}
 	ctx, ada, bob, cy := w.ctx, c.ada, c.bob, c.cy
-	must(ada.UpdateUser(ctx, client.Me, client.UserPatch{Bio: new("tea")}))
+	must(ada.UpdateUser(ctx, client.Me, client.UserPatch{Bio: new("tea"), Data: new(client.Data(`{"cups":2}`))}))
 	must(ada.SetAvatar(ctx, client.Me, picture(32)))
 	must(cy.UpdateUser(ctx, client.Me, client.UserPatch{Locked: new(true)}))
 	for _, m := range []member{ada, bob} {
@@ -204,11 +204,13 @@ func TestADamagedAccountGetsBackWhatIsMissingAndKeepsWhatIsNew(t *testing.T) {
 		w.do(ada.DeletePost(ctx, c.photo.ID), ada.DeleteList(ctx, c.list), ada.Unfollow(ctx, client.Me, c.bob.id), ada.Unfollow(ctx, client.Me, c.cy.id),
 			c.bob.Unfollow(ctx, client.Me, ada.id))
 		must(ada.UpdateUser(ctx, client.Me, client.UserPatch{Username: new("lovelace"), DisplayName: new("Ada L."), Bio: new("")}))
+		must(ada.UpdateUser(ctx, client.Me, client.UserPatch{Data: new(client.Data)}))
 		w.post(ada, client.NewPost{Text: "newer"})
 
 		done := w.restore(backup, "ada")
 		w.equal("lovelace false 1 1 0 1", done.Username, done.Deleted, done.Posts, done.Following, done.Followers, done.Requested)
 		u := must(ada.User(ctx, client.Me)) // she is still logged in
+		w.equal(`{"cups":2}`, u.Data)
 		w.equal("Ada L. tea newer", u.DisplayName, u.Bio, texts(ada.UserPosts(ctx, client.Me, page))[0])
 		w.equal("{2 1 1 1} [bob]", *must(c.bob.GetPost(ctx, c.photo.ID)).Counts, names(ada.ListMembers(ctx, c.list, page)))
 		w.do(c.bob.LoadMedia(ctx, c.photo.Media[0].URL, io.Discard))
@@ -266,6 +268,7 @@ func TestARestoreDoesNotUndoWhatModeratorsHaveRemovedSince(t *testing.T) {
 			simulate(t, func(w *world) {
 				ada := w.signUp("ada")
 				must(ada.UpdateUser(w.ctx, client.Me, client.UserPatch{Bio: new("a slur")}))
+				must(ada.UpdateUser(w.ctx, client.Me, client.UserPatch{Data: new(client.Data(`{"a":"slur"}`))}))
 				must(ada.SetAvatar(w.ctx, client.Me, picture(32)))
 				channel := must(ada.CreateChannel(w.ctx, client.NewChannel{Title: "a slur"}))
 				w.settle()
@@ -282,7 +285,7 @@ func TestARestoreDoesNotUndoWhatModeratorsHaveRemovedSince(t *testing.T) {
 				w.restore(backup, "ada")
 				ada = w.logIn("ada")
 				u := must(ada.User(w.ctx, client.Me))
-				w.equal("(removed)", u.Bio, u.Avatar, must(ada.Channels(w.ctx)).Items[0].Title)
+				w.equal("(removed)", u.Bio, u.Data, u.Avatar, must(ada.Channels(w.ctx)).Items[0].Title)
 			})
 		})
 	}
