@@ -74,6 +74,9 @@ func longestTag(n int) string {
 // longestJSON returns a JSON string of the given size in bytes.
 func longestJSON(size int) json.RawMessage { return []byte(`"` + strings.Repeat("<", size-2) + `"`) }
 
+// longestData has the largest size, and six times that in a reply.
+var longestData = fields{"a": longestJSON(social.MaxDataBytes - len(`{"a":}`))}
+
 // repeated returns the n values that the function of produces.
 func repeated[T any](n int, of func(int) T) (all []T) {
 	for i := range n {
@@ -161,7 +164,7 @@ func largestPosts(s *simcluster.Simulation) {
 	}
 	var first string
 	for n := range overPage {
-		post := fields{"text": text(n, 1, 1), "content_warning": longest(n, social.MaxWarning)}
+		post := fields{"text": text(n, 1, 1), "content_warning": longest(n, social.MaxWarning), "data": longestData}
 		if n >= overPage-4 { // these are slow
 			post["text"] = text(n, social.MaxMentions, social.MaxTags)
 			post["media"] = repeated(social.MaxPictures, func(int) string {
@@ -222,6 +225,7 @@ func largestAccounts(s *simcluster.Simulation) {
 		who := s.SignUp(0, fmt.Sprintf("u%0*d", social.MaxUsername-1, n))
 		accepted(s, who, "PATCH", "/v1/users/me", fields{
 			"display_name": longest(n, social.MaxDisplayName), "bio": longest(n, social.MaxBio), "avatar": address, "header": address,
+			"data": longestData,
 			"fields": repeated(social.MaxProfileFields, func(int) fields {
 				return fields{"name": longest(n, social.MaxFieldName), "value": longest(n, social.MaxFieldValue)}
 			}),
@@ -244,7 +248,9 @@ func largestReports(s *simcluster.Simulation) {
 	const reason, comment = 500, 2000 // characters
 	ada, bob, operator := s.SignUp(0, "ada"), s.SignUp(0, "bob"), simcluster.TheOperator()
 	for n := range overPage {
-		post := accepted(s, ada, "POST", "/v1/posts", fields{"text": longest(n, social.MaxText), "content_warning": longest(n, social.MaxWarning)})
+		post := accepted(s, ada, "POST", "/v1/posts", fields{
+			"text": longest(n, social.MaxText), "content_warning": longest(n, social.MaxWarning), "data": longestData,
+		})
 		accepted(s, bob, "POST", "/v1/reports", fields{"post": post, "reason": longest(n, reason), "comment": longest(n, comment)})
 	}
 	hasItems(s, operator, "/v1/moderation/reports", overPage)

@@ -200,7 +200,7 @@ func (w *world) write(n worldPost) {
 	}
 	w.notes = append(w.notes, &n)
 	w.make(n.name, n.by, w.knows(&n), func() string {
-		body := map[string]any{"text": n.text, "visibility": n.to}
+		body := map[string]any{"text": n.text, "visibility": n.to, "data": map[string]string{"mark": markOf(n.name)}}
 		if n.named {
 			body["to"] = strings.Fields("@" + strings.Join(n.mentions, " @"))
 		}

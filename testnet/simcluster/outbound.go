@@ -42,11 +42,12 @@ type WebhookRecorder struct {
 	mu     sync.Mutex
 	refuse bool
 	Got    map[string][]string // distinct event ids received, by URL
+	bodies map[string][]string // of those events
 	times  map[string]int      // how often each was received
 }
 
 func newWebhookRecorder() *WebhookRecorder {
-	return &WebhookRecorder{Got: map[string][]string{}, times: map[string]int{}}
+	return &WebhookRecorder{Got: map[string][]string{}, bodies: map[string][]string{}, times: map[string]int{}}
 }
 
 // Send implements delivery.Poster.
@@ -62,6 +63,7 @@ func (b *WebhookRecorder) Send(_ context.Context, r delivery.Request) (delivery.
 	id := r.Header["webhook-id"]
 	if b.times[id]++; b.times[id] == 1 {
 		b.Got[r.URL] = append(b.Got[r.URL], id)
+		b.bodies[r.URL] = append(b.bodies[r.URL], string(r.Body))
 	}
 	return delivery.Reply{Status: 200}, nil
 }
@@ -71,6 +73,13 @@ func (b *WebhookRecorder) Of(url string) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.Got[url])
+}
+
+// Bodies returns the events that a URL has received.
+func (b *WebhookRecorder) Bodies(url string) []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Clone(b.bodies[url])
 }
 
 // SetRefuse sets whether requests get a 503.
