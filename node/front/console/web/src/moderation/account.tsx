@@ -20,7 +20,7 @@ import { canActOn, maxAtOnce, reloadAll, useCurrent, useList, withPeople } from 
 import { Links } from './links';
 import { DeedItem } from './log';
 import { Notes } from './notes';
-import { chosen, Facts, Pill, Section, StatePills, Words } from './parts';
+import { AppData, chosen, Facts, Pill, Section, StatePills, Words } from './parts';
 import { PostsOf } from './posts';
 import { OpenReports } from './queue';
 import { ResolvedReport } from './report';
@@ -44,6 +44,7 @@ const Summary = ({ user }: { user: User }) => (
       </div>
     </div>
     <Words text={user.bio} />
+    <AppData data={user.data} />
     <div class="row answers">
       <ActButtons acts={remediesFor(user)} target={{ user }} />
       {canActOn(user) && user.standing !== 'pending' && <MoreActs user={user} />}

@@ -63,6 +63,9 @@ export const Words = ({ text, label }: { text: ComponentChildren; label?: string
     </p>
   ) : null;
 
+/** An app's own data on a post or a profile, as plain text. */
+export const AppData = ({ data }: { data: object | undefined }) => <Words label={t('App data:')} text={data && JSON.stringify(data)} />;
+
 /** A form that adds an item to the list below it. */
 export function AddForm({ onSubmit, verb, children, ...rest }: FormProps & { verb?: string }) {
   async function add(values: Values, form: HTMLFormElement) {

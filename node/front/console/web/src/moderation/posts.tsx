@@ -13,13 +13,14 @@ import { Avatar } from '../ui/user';
 import { ActButtons, possibleFor } from './actions';
 import { canActOn, useCurrent, useList } from './data';
 import { Evidence } from './evidence';
-import { Byline, Facts, Pill, reviewPath, Section, StatePills, Words } from './parts';
+import { AppData, Byline, Facts, Pill, reviewPath, Section, StatePills, Words } from './parts';
 
 const Content = ({ post }: { post: Post }) => (
   <>
     <Pill text={post.sensitive && t('Sensitive content')} />
     <Words label={t('Content warning:')} text={post.content_warning} />
     <Evidence text={[post.text, ...(post.poll?.options.map((o) => o.text) ?? [])].join('\n')} paths={post.media?.map((m) => m.url)} />
+    <AppData data={post.data} />
   </>
 );
 

@@ -7,7 +7,7 @@ import { Ago } from '../ui/time';
 import { ActButtons } from './actions';
 import { canActOn, isComplaint, operatorID, type Report, subjectOf } from './data';
 import { Evidence } from './evidence';
-import { AccountLink, accountPath, Facts, Pill, reviewPath, Username, Words } from './parts';
+import { AccountLink, AppData, accountPath, Facts, Pill, reviewPath, Username, Words } from './parts';
 import { DeedText, reasonOf } from './wording';
 
 const kinds = () => ({
@@ -59,6 +59,7 @@ export function ReportDetails({ report }: { report: Report }) {
       ))}
       <Words label={labels.comment} text={report.comment} />
       <Evidence text={report.text} paths={report.media} />
+      <AppData data={report.data} />
     </>
   );
 }
