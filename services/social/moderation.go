@@ -355,7 +355,7 @@ type Filter struct {
 }
 
 // ErrReview is returned for a new post that can be published only if a moderator approves it.
-var ErrReview = InvalidField("text", "must be approved by a moderator")
+var ErrReview = InvalidField("text", "must be approved by a moderator").WithCode(CodeReviewRequired)
 
 // NewInvite is the input for inviting people. Key, when not empty, is the Idempotency-Key.
 type NewInvite struct {

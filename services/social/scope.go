@@ -103,7 +103,9 @@ func (i Identity) Need(need Scope) error {
 	if i.Allows(need) {
 		return nil
 	}
-	return Errorf(Forbidden, "this action is outside the authorized scopes; authorize the app again with the scope %s", need)
+	return Errorf(Forbidden,
+		"this action is outside the authorized scopes; authorize the app again with the scope %s", need).
+		WithCode(CodeScopeMissing)
 }
 
 // ClientTokenPrefix is the prefix of an app's own token, which has no account.

@@ -38,7 +38,8 @@ const (
 )
 
 // ErrAddressRefused does not say whether the mailbox or its domain is blocked, since anybody can enter any address.
-var ErrAddressRefused = InvalidField("email", "is not accepted in this community; use another address, or contact the moderators")
+var ErrAddressRefused = InvalidField("email",
+	"is not accepted in this community; use another address, or contact the moderators").WithCode(CodeEmailRefused)
 
 // NewSignUpRule is the input for a SignUpRule.
 type NewSignUpRule struct {
