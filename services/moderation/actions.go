@@ -128,7 +128,8 @@ func (s *Service) entryFor(o order, m target) social.Action {
 func checkInput(n social.NewAction, u social.User) error {
 	switch {
 	case utf8.RuneCountInString(n.Reason) > maxComment:
-		return social.InvalidField("reason", "must have at most %d characters", maxComment)
+		return social.InvalidField("reason", "must have at most %d characters", maxComment).
+			WithCode(social.CodeTooLong).WithLimit(maxComment)
 	case n.Action == social.ActWarn && social.IsRemote(u.ID):
 		return social.Errorf(social.Conflict, "@%s is on another server, and would not get a warning; choose another action, or dismiss the report", u.Username)
 	case n.Action == social.ActDisable && social.IsRemote(u.ID):

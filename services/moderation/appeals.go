@@ -21,7 +21,7 @@ import (
 // Appeal appeals an action that the user was notified of. Each action can be appealed once.
 func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error) {
 	if !text.Visible(answer) {
-		return social.Report{}, social.InvalidField("text", "must not be blank")
+		return social.Report{}, social.InvalidField("text", "must not be blank").WithCode(social.CodeRequired)
 	}
 	u, _, err := s.Users.Inspect(ctx, who.User)
 	if err != nil {

@@ -32,7 +32,8 @@ func (s *Service) SetDocument(ctx context.Context, who social.Identity, kind soc
 	}
 	d := social.Document{Text: tidy(in.Text)}
 	if utf8.RuneCountInString(d.Text) > social.MaxDocument {
-		return social.Document{}, social.InvalidField("text", "must have at most %d characters", social.MaxDocument)
+		return social.Document{}, social.InvalidField("text", "must have at most %d characters", social.MaxDocument).
+			WithCode(social.CodeTooLong).WithLimit(social.MaxDocument)
 	}
 	if strings.ContainsFunc(d.Text, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }) {
 		return social.Document{}, social.InvalidField("text", "must be plain text, without control characters")

@@ -82,9 +82,11 @@ func (s *Service) newDomainRule(domain string, n social.NewDomainRule) (rule soc
 	case domainActs[n.Action] == "":
 		err = social.InvalidField("action", "must be suspend, limit, none or allow")
 	case utf8.RuneCountInString(n.Comment) > social.MaxDomainComment:
-		err = social.InvalidField("comment", "must have at most %d characters", social.MaxDomainComment)
+		err = social.InvalidField("comment", "must have at most %d characters", social.MaxDomainComment).
+			WithCode(social.CodeTooLong).WithLimit(social.MaxDomainComment)
 	case utf8.RuneCountInString(n.PublicComment) > social.MaxDomainComment:
-		err = social.InvalidField("public_comment", "must have at most %d characters", social.MaxDomainComment)
+		err = social.InvalidField("public_comment", "must have at most %d characters", social.MaxDomainComment).
+			WithCode(social.CodeTooLong).WithLimit(social.MaxDomainComment)
 	}
 	return rule, err
 }
@@ -110,7 +112,9 @@ func (s *Service) checkRoomForRules(ctx context.Context, more int) error {
 		return fmt.Errorf("count the rules for domains: %w", err)
 	}
 	if count+more > social.MaxDomainRules {
-		return social.Errorf(social.Conflict, "the limit is %d rules for domains, and there are %d; remove some first", social.MaxDomainRules, count)
+		return social.Errorf(social.Conflict,
+			"the limit is %d rules for domains, and there are %d; remove some first", social.MaxDomainRules, count).
+			WithCode(social.CodeLimitReached)
 	}
 	return nil
 }

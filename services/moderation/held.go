@@ -30,7 +30,9 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 	job, err := txn.Result(ctx, u.ID, func(tx context.Context) (social.Job, error) {
 		waiting, err := s.Rows.Count(tx, schema.Below(schema.Queue(u.ID, social.HeldQueue), schema.FamilyJobPlace, "", maxHeld))
 		if err == nil && waiting == maxHeld {
-			err = social.Errorf(social.Conflict, "%d of your posts are awaiting review; try again after a moderator has reviewed them", maxHeld)
+			err = social.Errorf(social.Conflict,
+				"%d of your posts are awaiting review; try again after a moderator has reviewed them", maxHeld).
+				WithCode(social.CodeLimitReached)
 		}
 		if err != nil {
 			return social.Job{}, err

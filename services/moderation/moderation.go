@@ -99,7 +99,9 @@ func (s *Service) staff(ctx context.Context, who social.Identity, least social.R
 // checkOutranks fails with Forbidden unless by has a higher rank than the account.
 func (by staff) checkOutranks(u social.User) error {
 	if by.rank <= u.Role.Rank() {
-		return social.Errorf(social.Forbidden, "@%s has the %s role; ask someone with a higher role, or the operator", u.Username, u.Role)
+		return social.Errorf(social.Forbidden,
+			"@%s has the %s role; ask someone with a higher role, or the operator", u.Username, u.Role).
+			WithCode(social.CodeRoleRequired)
 	}
 	return nil
 }
@@ -111,7 +113,9 @@ func (s *Service) checkUnrestricted(ctx context.Context, by staff) error {
 	}
 	settings, err := s.Settings(ctx)
 	if err == nil && settings.RestrictModerators {
-		err = social.Errorf(social.Forbidden, "in this community only admins can reset passwords and delete accounts; ask an admin")
+		err = social.Errorf(social.Forbidden,
+			"in this community only admins can reset passwords and delete accounts; ask an admin").
+			WithCode(social.CodeRoleRequired)
 	}
 	return err
 }

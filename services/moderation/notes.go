@@ -43,7 +43,7 @@ func (s *Service) AddNote(ctx context.Context, who social.Identity, ref string, 
 	case by.id == u.ID:
 		return none, social.Errorf(social.Forbidden, "notes on your own account are hidden from you; ask another moderator to add it")
 	case !text.Visible(n.Text):
-		return none, social.InvalidField("text", "must not be blank")
+		return none, social.InvalidField("text", "must not be blank").WithCode(social.CodeRequired)
 	}
 	find := func(ctx context.Context, id string) (social.ModerationNote, error) { return s.note(ctx, u.ID, id) }
 	once := txn.Once{Rows: s.Rows, Now: s.Now, User: u.ID, Scope: "note " + by.id, Key: n.Key}
@@ -54,7 +54,8 @@ func (s *Service) AddNote(ctx context.Context, who social.Identity, ref string, 
 				return none, fmt.Errorf("count the notes on %s: %w", u.ID, err)
 			}
 			if stored >= social.MaxModerationNotes {
-				return none, social.Errorf(social.Conflict, "there are already %d notes on @%s; delete one first", stored, u.Username)
+				return none, social.Errorf(social.Conflict,
+					"there are already %d notes on @%s; delete one first", stored, u.Username).WithCode(social.CodeLimitReached)
 			}
 			id := s.newID(u.ID)
 			note := social.ModerationNote{ID: id, CreatedAt: social.TimeOf(id), Moderator: by.id, ModeratorName: by.name, Text: text.Lines(n.Text)}

@@ -149,8 +149,10 @@ func (p purgePlan) checkConfirmed(confirm string) error {
 	hasOtherFiles := confirm != "" && p.isEditable && !strings.HasPrefix(confirm, p.Confirm[:fingerprintLength])
 	switch {
 	case hasOtherFiles:
-		return &social.Error{Kind: social.Conflict, Field: "confirm", Detail: "is outdated, because its files have " +
-			"changed since you looked; look at them again"}
+		return &social.Error{
+			Kind: social.Conflict, Code: social.CodePreviewOutdated, Field: "confirm",
+			Detail: "is outdated, because its files have changed since you looked; look at them again",
+		}
 	case p.OtherFiles == 0 || confirm == p.Confirm:
 		return nil
 	}

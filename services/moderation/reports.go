@@ -27,7 +27,8 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	case !text.Visible(n.Reason):
 		return r, social.InvalidField("reason", "must describe the problem")
 	case utf8.RuneCountInString(n.Comment) > maxComment:
-		return r, social.InvalidField("comment", "must have at most %d characters", maxComment)
+		return r, social.InvalidField("comment", "must have at most %d characters", maxComment).
+			WithCode(social.CodeTooLong).WithLimit(maxComment)
 	}
 	p, isShown, err := s.reported(ctx, who, &n)
 	if err != nil {

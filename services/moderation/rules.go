@@ -87,7 +87,8 @@ func (s *Service) AddFilter(ctx context.Context, who social.Identity, n social.N
 		case text.NewPhrases([]string{n.Phrase}).Len() == 0:
 			return f, social.InvalidField("phrase", "must contain a word or a URL")
 		case len(all) >= social.MaxFilters:
-			return f, social.Errorf(social.Conflict, "the limit of %d filters has been reached; remove one first", len(all))
+			return f, social.Errorf(social.Conflict, "the limit of %d filters has been reached; remove one first", len(all)).
+				WithCode(social.CodeLimitReached)
 		}
 		return f, s.commit(tx, s.entry(by, social.ActAddFilter, social.Operators, n.Action+": "+n.Phrase),
 			store.Mutation{Key: schema.Filter(f.ID), Op: store.Put, Value: schema.Document(f)})

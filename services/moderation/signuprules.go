@@ -113,7 +113,8 @@ func (s *Service) checkNoAccess(ctx context.Context, by staff, r social.SignUpRu
 	}
 	n, err := s.Rows.Count(ctx, schema.SignUpRules(r.List, schema.NoAccessRules, "", false, social.MaxNoAccess))
 	if n >= social.MaxNoAccess {
-		return social.Errorf(social.Conflict, "the limit is %d networks without access; remove some, or block only sign-ups", n)
+		return social.Errorf(social.Conflict,
+			"the limit is %d networks without access; remove some, or block only sign-ups", n).WithCode(social.CodeLimitReached)
 	}
 	return err
 }
@@ -175,9 +176,10 @@ func (s *Service) newSignUpRule(list social.SignUpList, n social.NewSignUpRule) 
 	switch r.Value, err = ruleValue(list, n.Value); {
 	case err != nil:
 	case utf8.RuneCountInString(r.Comment) > maxRuleComment:
-		err = social.InvalidField("comment", "must have at most %d characters", maxRuleComment)
+		err = social.InvalidField("comment", "must have at most %d characters", maxRuleComment).
+			WithCode(social.CodeTooLong).WithLimit(maxRuleComment)
 	case !r.InForce(s.Now()) || r.ExpiresAt.Year() > 9999:
-		err = social.InvalidField("expires_at", "must be in the future")
+		err = social.InvalidField("expires_at", "must be in the future").WithCode(social.CodeNotInFuture)
 	case list == social.AllowedMailDomains:
 		if n.Effect != "" || !n.ExpiresAt.IsZero() {
 			err = social.InvalidField("effect", "must be empty for an allowed domain, as must expires_at")

@@ -53,7 +53,9 @@ func (s *Service) ImportSignUpRules(ctx context.Context, who social.Identity, li
 		err = cmp.Or(err, invalid)
 	}
 	if done.Added, done.Kept = len(rules), len(values)-len(rules); err == nil && len(taken) > social.MaxSignUpRules {
-		err = social.Errorf(social.Conflict, "the list would have %d rules, and the limit is %d; import fewer", len(taken), social.MaxSignUpRules)
+		err = social.Errorf(social.Conflict,
+			"the list would have %d rules, and the limit is %d; import fewer", len(taken), social.MaxSignUpRules).
+			WithCode(social.CodeLimitReached)
 	}
 	entry := s.entry(by, social.ActImportSignUpRules, social.Operators, count(len(rules), "rule")+" for "+strings.ReplaceAll(string(list), "-", " "))
 	for some := range slices.Chunk(rules, rulesAtOnce) {

@@ -137,7 +137,8 @@ func (s *Service) SubscribeToBlocklist(ctx context.Context, who social.Identity,
 		case slices.ContainsFunc(all, func(other subscription) bool { return other.URL == n.URL }):
 			return social.Errorf(social.Conflict, "the community already subscribes to this list; preview its changes instead")
 		case len(all) >= social.MaxBlocklistSubscriptions:
-			return social.Errorf(social.Conflict, "the limit is %d subscriptions; end one first", social.MaxBlocklistSubscriptions)
+			return social.Errorf(social.Conflict,
+				"the limit is %d subscriptions; end one first", social.MaxBlocklistSubscriptions).WithCode(social.CodeLimitReached)
 		}
 		return s.commit(tx, s.entry(by, social.ActSubscribeBlocklist, social.Operators, n.URL+" "+describeMode(n.Automatic)), sub.Put())
 	})
@@ -207,7 +208,10 @@ func (s *Service) ApplyBlocklist(ctx context.Context, who social.Identity, id st
 	case err != nil:
 		return none, err
 	case p.Token != approval.Token:
-		return none, &social.Error{Kind: social.Conflict, Field: "token", Detail: "the list or the rules have changed since that preview, so nothing was applied; preview the list again"}
+		return none, &social.Error{
+			Kind: social.Conflict, Code: social.CodePreviewOutdated, Field: "token",
+			Detail: "the list or the rules have changed since that preview, so nothing was applied; preview the list again",
+		}
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), applyTimeout)
 	defer cancel()

@@ -52,7 +52,9 @@ func (s *Service) RemoveTrend(ctx context.Context, who social.Identity, t social
 			}
 		}
 		if len(all)-len(ms) >= social.MaxRemovedTrends {
-			return removed, social.Errorf(social.Conflict, "the limit of %d removed trends has been reached; restore one first", social.MaxRemovedTrends)
+			return removed, social.Errorf(social.Conflict,
+				"the limit of %d removed trends has been reached; restore one first", social.MaxRemovedTrends).
+				WithCode(social.CodeLimitReached)
 		}
 		ms = append(ms, store.Mutation{Key: schema.RemovedTrend(removed.ID), Op: store.Put, Value: schema.Document(removed)})
 		return removed, s.commit(tx, s.trendEntry(by, social.ActRemoveTrend, t), ms...)

@@ -121,7 +121,8 @@ func (s *Service) BlockDomain(ctx context.Context, who social.Identity, ref, dom
 			if rows, err := s.between(tx, key); err != nil || rows[0].Exists() {
 				return err
 			}
-			return social.Errorf(social.Conflict, "you block %d domains, which is the limit; unblock one first", count)
+			return social.Errorf(social.Conflict, "you block %d domains, which is the limit; unblock one first", count).
+				WithCode(social.CodeLimitReached)
 		}
 		_, err = s.affirm(tx, key, schema.FederationJob{Actor: who.User, Kind: schema.EndFollows}.Put())
 		return err

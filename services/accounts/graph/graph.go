@@ -112,7 +112,8 @@ func (s *Service) follow(ctx context.Context, user, other string) (isNew bool, _
 	}
 	switch {
 	case schema.IsSet(account, schema.FieldMovedTo) && !following.Exists():
-		err = social.Errorf(social.Forbidden, "the account has moved; follow its new one instead")
+		err = social.Errorf(social.Forbidden, "the account has moved; follow its new one instead").
+			WithCode(social.CodeAccountMoved)
 	case (schema.IsSet(account, schema.FieldLocked) || social.IsRemote(other)) && !following.Exists(): // another server must accept it
 		isNew, err = s.agree(ctx, other, schema.Applied(user, other), applied.Exists(), reset...)
 	case applied.Exists(): // left over from when the account was locked
@@ -203,7 +204,8 @@ func (s *Service) unlessBlocked(ctx context.Context, action, user, other string,
 		return nil, err
 	}
 	if blocked || len(separated) > 0 {
-		return nil, social.Errorf(social.Forbidden, "cannot %s: one of the two accounts blocks the other", action)
+		return nil, social.Errorf(social.Forbidden, "cannot %s: one of the two accounts blocks the other", action).
+			WithCode(social.CodeBlocked)
 	}
 	return rows[3:], nil
 }

@@ -20,7 +20,7 @@ func (s *Service) Mute(ctx context.Context, who social.Identity, ref, other stri
 // MuteWith is Mute with options, which replace those of an existing mute.
 func (s *Service) MuteWith(ctx context.Context, who social.Identity, ref, other string, o social.MuteOptions) error {
 	if o.Expired(s.now()) {
-		return social.InvalidField("expires_at", "must be in the future")
+		return social.InvalidField("expires_at", "must be in the future").WithCode(social.CodeNotInFuture)
 	}
 	id, err := s.pair(ctx, who, ref, other, "other")
 	if err != nil {

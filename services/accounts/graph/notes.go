@@ -18,7 +18,8 @@ func (s *Service) SetNote(ctx context.Context, who social.Identity, ref, other, 
 		return err
 	}
 	if !utf8.ValidString(text) || utf8.RuneCountInString(text) > social.MaxAccountNote {
-		return social.InvalidField("text", "must be at most %d characters of UTF-8", social.MaxAccountNote)
+		return social.InvalidField("text", "must be at most %d characters of UTF-8", social.MaxAccountNote).
+			WithCode(social.CodeTooLong).WithLimit(social.MaxAccountNote)
 	}
 	return s.change(ctx, present(schema.AccountNote(who.User, id), strings.TrimSpace(text) != "", []byte(text)))
 }

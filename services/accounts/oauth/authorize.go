@@ -111,7 +111,8 @@ func (s *Service) firstFactor(ctx context.Context, a Authorization, c Credential
 	}
 	who, ok := s.unseal("ticket", c.Ticket, a)
 	if !ok {
-		return who, social.Errorf(social.Unauthenticated, "the login took too long; enter your password again")
+		return who, social.Errorf(social.Unauthenticated, "the login took too long; enter your password again").
+			WithCode(social.CodeLoginExpired)
 	}
 	return who, nil
 }

@@ -115,7 +115,8 @@ func (s *Service) claims(token string) (who social.Identity, ok bool) {
 	return social.Identity{App: f[0], TokenID: f[1], Scopes: social.Scopes(f[2])}, true
 }
 
-var errBadToken = social.Errorf(social.Unauthenticated, "the access token is not valid; get a new one")
+var errBadToken = social.Errorf(social.Unauthenticated, "the access token is not valid; get a new one").
+	WithCode(social.CodeTokenInvalid)
 
 // AuthenticateClient returns the identity of a client token, which is anonymous. It fails with
 // Unauthenticated if the token is invalid.

@@ -155,5 +155,7 @@ func (s *Service) reach(ctx context.Context, c *connection) (err error) {
 func (s *Service) failure(name string, err error) error {
 	s.watch.Suspect()
 	s.cfg.Log.Warn("single sign-on has failed; check the provider, and `grapevine community sso`", "error", fmt.Sprintf("%.500s", err))
-	return social.Errorf(social.Unavailable, "single sign-on with %s is not working right now; try again later. Devices that are logged in stay logged in", name)
+	return social.Errorf(social.Unavailable,
+		"single sign-on with %s is not working right now; try again later. Devices that are logged in stay logged in", name).
+		WithCode(social.CodeSSOUnavailable)
 }

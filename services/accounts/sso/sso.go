@@ -76,7 +76,8 @@ type flow struct {
 // timeout is how long one step may wait for the provider.
 const timeout = 8 * time.Second
 
-var errExpired = social.Errorf(social.Unauthenticated, "this login has expired, or began in another browser; start again")
+var errExpired = social.Errorf(social.Unauthenticated,
+	"this login has expired, or began in another browser; start again").WithCode(social.CodeLoginExpired)
 
 // Begin starts a login. With again, the provider is asked to authenticate even a person who is logged in there.
 func (s *Service) Begin(ctx context.Context, again bool) (social.SignOn, error) {
@@ -106,7 +107,9 @@ func (s *Service) Finish(ctx context.Context, in social.SignOnCallback) (none so
 	case !ok || answer.Get("state") != f.State || f.Issuer != p.Issuer:
 		return none, errExpired
 	case answer.Has("error"):
-		return none, social.Errorf(social.Forbidden, "%s has refused the login (%.200s); try again, or ask its admins", p.Name, cmp.Or(answer.Get("error_description"), answer.Get("error")))
+		return none, social.Errorf(social.Forbidden,
+			"%s has refused the login (%.200s); try again, or ask its admins",
+			p.Name, cmp.Or(answer.Get("error_description"), answer.Get("error"))).WithCode(social.CodeSSORefused)
 	}
 	person, authenticated, err := s.redeem(ctx, f, answer.Get("code"))
 	if err != nil {

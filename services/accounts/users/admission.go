@@ -108,7 +108,10 @@ func (s *Service) spendWork(ctx context.Context, a social.Admission, user string
 		return err
 	}
 	if first, _ := rows[0].First(); !bytes.Equal(first.Value, spender[:]) {
-		return &social.Error{Kind: social.Forbidden, Field: "proof", Detail: "was used before; solve a new challenge"}
+		return &social.Error{
+			Kind: social.Forbidden, Code: social.CodeProofInvalid, Field: "proof",
+			Detail: "was used before; solve a new challenge",
+		}
 	}
 	return nil
 }

@@ -59,7 +59,10 @@ func signature(secret secrets.Secret, signed []byte, a account) []byte {
 	return mac.Sum(nil)[:codeSignature]
 }
 
-var errNoCode = &social.Error{Kind: social.NotFound, Field: "code", Detail: "is invalid, used or expired; request a new one"}
+var errNoCode = &social.Error{
+	Kind: social.NotFound, Code: social.CodeEmailCodeInvalid, Field: "code",
+	Detail: "is invalid, used or expired; request a new one",
+}
 
 // openCode verifies a code and returns its account and purpose.
 func (s *Service) openCode(ctx context.Context, code string) (account, purpose, error) {

@@ -98,7 +98,10 @@ func (s *Service) reauthenticate(ctx context.Context, who social.Identity, ref, 
 	}
 	ok, err := s.hasPassword(ctx, a, password)
 	if err == nil && !ok {
-		err = &social.Error{Kind: social.Forbidden, Field: field, Detail: "is not the account's password"}
+		err = &social.Error{
+			Kind: social.Forbidden, Code: social.CodeWrongPassword, Field: field,
+			Detail: "is not the account's password",
+		}
 	}
 	return a, err
 }

@@ -90,10 +90,13 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 	return codes, s.alert(ctx, a, alertFactor, err)
 }
 
-var errWrongCode = &social.Error{Kind: social.Forbidden, Field: "code", Detail: "does not match the authenticator app; check the clock on its device"}
+var errWrongCode = &social.Error{
+	Kind: social.Forbidden, Code: social.CodeWrongSecondFactor, Field: "code",
+	Detail: "does not match the authenticator app; check the clock on its device",
+}
 
 var errLostFactor = &social.Error{
-	Kind: social.Unauthenticated, Field: "code",
+	Kind: social.Unauthenticated, Code: social.CodeRecoveryCodeRequired, Field: "code",
 	Detail: "must be a recovery code, because the server can no longer check those of your authenticator app; if you have none, ask an admin to reset your account",
 }
 
@@ -170,9 +173,16 @@ func (s *Service) checkSecondFactor(ctx context.Context, a account, code string)
 	case s.proofOf(a, code).method.replacesCode():
 		return s.spend(ctx, a, "code "+code)
 	case code == "" && len(keys) > 0:
-		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is required: use a passkey in a browser, or enter a two-factor code or a recovery code"}
+		return &social.Error{
+			Kind: social.Unauthenticated, Code: social.CodeSecondFactorRequired, Field: "code",
+			Params: social.ErrorParams{Passkey: true},
+			Detail: "is required: use a passkey in a browser, or enter a two-factor code or a recovery code",
+		}
 	case code == "":
-		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is required: enter the code from your authenticator app, or a recovery code"}
+		return &social.Error{
+			Kind: social.Unauthenticated, Code: social.CodeSecondFactorRequired, Field: "code",
+			Detail: "is required: enter the code from your authenticator app, or a recovery code",
+		}
 	}
 	reset, err := s.takeAttempt(ctx, a.user.ID, forLogIn)
 	if err != nil {
@@ -187,7 +197,10 @@ func (s *Service) checkSecondFactor(ctx context.Context, a account, code string)
 		if _, err := s.openFactor(a.user.ID, a.Factor); err != nil {
 			return errLostFactor
 		}
-		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is wrong or already used; wait for the next code"}
+		return &social.Error{
+			Kind: social.Unauthenticated, Code: social.CodeWrongSecondFactor, Field: "code",
+			Detail: "is wrong or already used; wait for the next code",
+		}
 	}
 	return err
 }

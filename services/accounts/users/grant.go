@@ -87,7 +87,8 @@ func (s *Service) CheckLogInToken(ctx context.Context, token string) (social.Ide
 func (s *Service) unchanged(ctx context.Context, who social.Identity) (account, error) {
 	a, err := s.latest(ctx, who.User)
 	if social.KindOf(err) == social.NotFound || err == nil && (a.Generation != who.Generation || a.user.Standing == social.Suspended) {
-		err = social.Errorf(social.Unauthenticated, "the account was logged out meanwhile; log in again")
+		err = social.Errorf(social.Unauthenticated, "the account was logged out meanwhile; log in again").
+			WithCode(social.CodeTokenInvalid)
 	}
 	return a, err
 }

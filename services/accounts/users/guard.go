@@ -82,7 +82,7 @@ func (s *Service) permit(ctx context.Context, a account, try attempt) error {
 }
 
 var errNotRecent = &social.Error{
-	Kind: social.Forbidden, Field: "password",
+	Kind: social.Forbidden, Code: social.CodeFreshLoginRequired, Field: "password",
 	Detail: "is a ticket for which the provider has not just authenticated you; sign on again, with ?again=true",
 }
 
@@ -125,7 +125,7 @@ func (s *Service) checkMethod(ctx context.Context, a account, try attempt) error
 		return nil
 	}
 	return social.Errorf(social.Forbidden,
-		"single sign-on is the only way to log in here; log in with %s in a browser", p.Name)
+		"single sign-on is the only way to log in here; log in with %s in a browser", p.Name).WithCode(social.CodeSSORequired)
 }
 
 // checkStillLinked refuses a ticket of single sign-on that has outlived its link.
@@ -158,7 +158,8 @@ func (s *Service) checkLink(ctx context.Context, a account, person social.Extern
 		isOwn := l.identity() == person.ID || l.identity() == person.FormerID
 		if !isOwn && l.isOf(p) && (l.isEnabled || p.Only) && holder.user.ID == "" {
 			return social.Errorf(social.Conflict,
-				"the account is linked to another single sign-on; unlink that in its settings, or ask the operator")
+				"the account is linked to another single sign-on; unlink that in its settings, or ask the operator").
+				WithCode(social.CodeSSOAlreadyLinked)
 		}
 	}
 	return cmp.Or(unknown, err)
@@ -168,7 +169,8 @@ func (s *Service) checkRole(ctx context.Context, a account, least social.Role) e
 	switch {
 	case a.user.Role.Rank() < least.Rank():
 		return social.Errorf(social.Forbidden,
-			"this requires the %s role; an admin or the operator can grant it with `grapevine user role`", least)
+			"this requires the %s role; an admin or the operator can grant it with `grapevine user role`", least).
+			WithCode(social.CodeRoleRequired)
 	case a.suspension != "" || a.user.Standing.Hidden():
 		return social.Errorf(social.Forbidden, "the account cannot log in, and so cannot use its role")
 	case s.policy == nil:
@@ -191,7 +193,8 @@ func (s *Service) checkHasFactor(ctx context.Context, a account) error {
 	keys, err := s.passkeys(ctx, a)
 	if err == nil && len(keys) == 0 {
 		err = social.Errorf(social.Forbidden,
-			"staff need a second factor here; add an authenticator app or a passkey under Settings > Account and security")
+			"staff need a second factor here; add an authenticator app or a passkey under Settings > Account and security").
+			WithCode(social.CodeStaffSecondFactorMissing)
 	}
 	return err
 }

@@ -19,7 +19,8 @@ import (
 // maxLinks limits the links that are read of an account or an identity. Normally there is one.
 const maxLinks = 20
 
-var errLinked = social.Errorf(social.Conflict, "your single sign-on already belongs to an account; log in to that one")
+var errLinked = social.Errorf(social.Conflict, "your single sign-on already belongs to an account; log in to that one").
+	WithCode(social.CodeSSOAlreadyLinked)
 
 // linkedError refuses a new account because the person has one.
 type linkedError struct {

@@ -85,7 +85,9 @@ func (s *Service) ImportedFactor(user, secret string) store.FieldValue {
 	return schema.Text(schema.FieldFactor, s.sealFactor(user, secret))
 }
 
-var errNoPassword = social.Errorf(social.Unauthenticated, "this server has moved, and needs a new password; open the link that was sent to the account's email address")
+var errNoPassword = social.Errorf(social.Unauthenticated,
+	"this server has moved, and needs a new password; open the link that was sent to the account's email address").
+	WithCode(social.CodePasswordResetRequired)
 
 // mailPassword answers a wrong password. It sends a reset code to an account whose former server had the password checked elsewhere, until it has its own.
 func (s *Service) mailPassword(ctx context.Context, a account, entered string) error {

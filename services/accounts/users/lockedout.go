@@ -16,8 +16,11 @@ const (
 )
 
 var (
-	errPending     = social.Errorf(social.Forbidden, "%s; try again later", pending)
-	errUnconfirmed = &social.Error{Kind: social.Forbidden, Err: errPending, Detail: awaitsEmail + "; open the link in the email"}
+	errPending     = social.Errorf(social.Forbidden, "%s; try again later", pending).WithCode(social.CodeApprovalPending)
+	errUnconfirmed = &social.Error{
+		Kind: social.Forbidden, Code: social.CodeEmailUnconfirmed, Err: errPending,
+		Detail: awaitsEmail + "; open the link in the email",
+	}
 )
 
 // standingError returns the error that explains why an account cannot log in, if so.
@@ -29,13 +32,16 @@ func (s *Service) standingError(ctx context.Context, a account) error {
 		if s.limitConfirmation(ctx, address) == nil {
 			_ = s.sendConfirmation(ctx, a, social.RequestLanguages(ctx)) // the first code may have expired
 		}
-		return social.Errorf(social.Forbidden, "%s; open the link in the email to %s", awaitsEmail, address)
+		return social.Errorf(social.Forbidden, "%s; open the link in the email to %s", awaitsEmail, address).
+			WithCode(social.CodeEmailUnconfirmed).With(social.ErrorParams{Email: address})
 	case a.user.Standing != social.Pending:
 		return nil
 	case address != "":
-		return social.Errorf(social.Forbidden, "%s; an email will go to %s when it is approved", pending, address)
+		return social.Errorf(social.Forbidden, "%s; an email will go to %s when it is approved", pending, address).
+			WithCode(social.CodeApprovalPending).With(social.ErrorParams{Email: address})
 	}
-	return social.Errorf(social.Forbidden, "%s; it has no email address to notify, so try logging in again later", pending)
+	return social.Errorf(social.Forbidden,
+		"%s; it has no email address to notify, so try logging in again later", pending).WithCode(social.CodeApprovalPending)
 }
 
 func (s *Service) suspensionError(ctx context.Context, a account) error {
@@ -47,14 +53,16 @@ func (s *Service) suspensionError(ctx context.Context, a account) error {
 	if err != nil {
 		return err
 	}
-	state := "suspended"
+	state, code := "suspended", social.CodeAccountSuspended
 	if act.Action == social.ActDisable {
-		state = "disabled"
+		state, code = "disabled", social.CodeAccountDisabled
 	}
 	if !act.EndsAt.IsZero() {
 		state += " until " + act.EndsAt.Format(time.RFC3339)
 	}
-	return social.Errorf(social.Forbidden, "the account is %s: “%s”; you can appeal once with POST /v1/appeals", state, act.Reason)
+	refusal := social.Errorf(social.Forbidden,
+		"the account is %s: “%s”; you can appeal once with POST /v1/appeals", state, act.Reason).WithCode(code)
+	return refusal.With(social.ErrorParams{Reason: act.Reason, Until: act.EndsAt})
 }
 
 // lockedOut authenticates the owner of a suspended or disabled account, who has no token.

@@ -254,5 +254,8 @@ func (s *Service) release(ctx context.Context, name string, claim causal.Dot) er
 }
 
 func taken(name string) error {
-	return &social.Error{Kind: social.Conflict, Field: "username", Detail: fmt.Sprintf("%s is taken; choose another", name)}
+	return &social.Error{
+		Kind: social.Conflict, Code: social.CodeUsernameTaken, Field: "username",
+		Detail: fmt.Sprintf("%s is taken; choose another", name),
+	}
 }

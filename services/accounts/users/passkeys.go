@@ -65,7 +65,8 @@ func (s *Service) Passkeys(ctx context.Context, who social.Identity, ref string)
 	return all, err
 }
 
-var errTooManyPasskeys = social.Errorf(social.Conflict, "an account can have %d passkeys; remove one first", social.MaxPasskeys)
+var errTooManyPasskeys = social.Errorf(social.Conflict,
+	"an account can have %d passkeys; remove one first", social.MaxPasskeys).WithCode(social.CodeLimitReached)
 
 // AddPasskey adds the passkey that answers PasskeyOptions. An account's first second factor comes with recovery codes.
 func (s *Service) AddPasskey(ctx context.Context, who social.Identity, ref string, n social.NewPasskey) (added social.Passkey, _ error) {

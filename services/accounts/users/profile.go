@@ -53,7 +53,10 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 		}
 	}
 	if who.App != "" && patch.Username != nil {
-		return social.User{}, &social.Error{Kind: social.Forbidden, Field: "username", Detail: "cannot be changed by an app; log in with the password"}
+		return social.User{}, &social.Error{
+			Kind: social.Forbidden, Code: social.CodeAppsNotAllowed, Field: "username",
+			Detail: "cannot be changed by an app; log in with the password",
+		}
 	}
 	if err := s.screen(ctx, patch); err != nil {
 		return social.User{}, err

@@ -51,7 +51,8 @@ func addressOf(typed string) (string, error) {
 		a, err = mail.ParseAddress(a.Address) // fails for one that needs quotes
 	}
 	if err != nil || len(a.Address) > maxAddress {
-		return "", social.InvalidField("email", "must be a single email address, such as ada@example.org")
+		return "", social.InvalidField("email", "must be a single email address, such as ada@example.org").
+			WithCode(social.CodeEmailInvalid)
 	}
 	return a.Address, nil
 }

@@ -93,7 +93,7 @@ func (s *Service) replaySignUp(ctx context.Context, n social.NewUser, a account)
 	}
 	if !ok {
 		return social.Session{}, false, &social.Error{
-			Kind: social.Conflict, Field: "Idempotency-Key",
+			Kind: social.Conflict, Code: social.CodeIdempotencyKeyReused, Field: "Idempotency-Key",
 			Detail: "the key was used with a different password, or the password has changed since; log in, or use a new key",
 		}
 	}

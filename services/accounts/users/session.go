@@ -227,7 +227,8 @@ func (s *Service) verifyPassword(ctx context.Context, username, password string)
 	return a, err
 }
 
-var errWrongLogin = social.Errorf(social.Unauthenticated, "the username or the password is wrong")
+var errWrongLogin = social.Errorf(social.Unauthenticated, "the username or the password is wrong").
+	WithCode(social.CodeWrongCredentials)
 
 // account is a user with its credentials.
 type account struct {

@@ -96,6 +96,9 @@ func TestATokenIsRefusedWhenForgedExpiredOrOfADeletedUser(t *testing.T) {
 	f.clock.pass(30*24*time.Hour + time.Second)
 	_, err = f.Authenticate(t.Context(), session.Token)
 	wantKind(t, "an expired token", err, social.Unauthenticated, "")
+	if code := social.CodeOf(err); code != social.CodeTokenExpired {
+		t.Errorf("an expired token has the code %s", code)
+	}
 
 	again, err := f.LogIn(t.Context(), "ann", "correct horse", "", "")
 	if err != nil {

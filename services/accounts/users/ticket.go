@@ -78,7 +78,8 @@ func (s *Service) proofOf(a account, text string) proof {
 func (m method) replacesPassword() bool { return m == byProvider || m == byPasskey }
 func (m method) replacesCode() bool     { return m == bySecurityKey || m == byPasskey }
 
-var errReplayed = social.Errorf(social.Unauthenticated, "this login has expired, or was completed before; start again")
+var errReplayed = social.Errorf(social.Unauthenticated, "this login has expired, or was completed before; start again").
+	WithCode(social.CodeLoginExpired)
 
 // spend fails with errReplayed if a ticket or a challenge was used before, on any node. It writes further mutations with it.
 func (s *Service) spend(ctx context.Context, a account, secret string, further ...store.Mutation) error {

@@ -155,7 +155,10 @@ func open(key paseto.V4SymmetricKey, token string) (g social.Identity, err error
 	return g, err
 }
 
-var errBadToken = social.Errorf(social.Unauthenticated, "the token is not valid; log in again")
+var errBadToken = social.Errorf(social.Unauthenticated, "the token is not valid; log in again").
+	WithCode(social.CodeTokenInvalid)
+
+var errExpiredToken = social.Errorf(social.Unauthenticated, "%v", errBadToken).WithCode(social.CodeTokenExpired)
 
 // Authenticate returns the identity that a token stands for. It fails with
 // Unauthenticated if the token is malformed, expired or logged out, alone or with all
@@ -169,8 +172,11 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	if err != nil && s.secrets.Load().Incomplete {
 		return social.Identity{}, fmt.Errorf("check token: the node has not joined its cluster: %w", store.ErrUnavailable)
 	}
-	if err != nil || !s.now().Before(t.Expires) {
+	if err != nil {
 		return social.Identity{}, errBadToken
+	}
+	if !s.now().Before(t.Expires) {
+		return social.Identity{}, errExpiredToken
 	}
 	isRevoked, unknown := s.isKeyRevoked(ctx, t.Key)
 	if isRevoked {
@@ -245,9 +251,11 @@ func (s *Service) isValid(ctx context.Context, g claims) (bool, error) {
 	case standing == social.Pending && valid:
 		return false, errPending
 	case standing == social.Suspended:
-		return false, social.Errorf(social.Unauthenticated, "the account is %s; log in to learn more", standing)
+		return false, social.Errorf(social.Unauthenticated, "the account is %s; log in to learn more", standing).
+			WithCode(social.CodeAccountSuspended)
 	case schema.IsSet(rows[0], schema.FieldDisabled) && valid: // the token works again afterwards
-		return false, social.Errorf(social.Forbidden, "the account is disabled; log in to learn more")
+		return false, social.Errorf(social.Forbidden, "the account is disabled; log in to learn more").
+			WithCode(social.CodeAccountDisabled)
 	case valid && s.policy != nil && schema.IsSet(rows[0], schema.FieldRole) && !schema.IsSet(rows[0], schema.FieldBot) && ratelimit.Client(ctx) != "": // not for a push message
 		s.policy.StaffSeen()
 	}

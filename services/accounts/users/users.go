@@ -230,7 +230,7 @@ func (s *Service) lookUp(ctx context.Context, ref string) (string, error) {
 }
 
 func noUser(ref string) error {
-	return social.Errorf(social.NotFound, "there is no user %.40q", ref)
+	return social.Errorf(social.NotFound, "there is no user %.40q", ref).WithCode(social.CodeUserNotFound)
 }
 
 // GetMany returns the users of the ids in their order, leaving out those that

@@ -59,12 +59,14 @@ func validateName(name string) error {
 	if !validName(name) {
 		err := social.InvalidField("username", "must be 1 to %d characters from a-z, 0-9 and _", social.MaxUsername)
 		if utf8.RuneCountInString(name) > social.MaxUsername {
-			return because(ErrTooLong, err)
+			err.Code = social.CodeTooLong
+			return because(ErrTooLong, err.WithLimit(social.MaxUsername))
 		}
 		return err
 	}
 	if social.Reserved(name) {
-		return because(ErrReserved, social.InvalidField("username", "%s is reserved; choose another", name))
+		return because(ErrReserved, social.InvalidField("username", "%s is reserved; choose another", name).
+			WithCode(social.CodeUsernameReserved))
 	}
 	return nil
 }
@@ -76,9 +78,11 @@ func validatePassword(field, p string) error {
 	if n := utf8.RuneCountInString(text.Password(p)); n < social.MinPassword || n > social.MaxPassword {
 		err := social.InvalidField(field, "must have %d to %d characters", social.MinPassword, social.MaxPassword)
 		if n < social.MinPassword {
-			return because(ErrTooShort, err)
+			err.Code = social.CodeTooShort
+			return because(ErrTooShort, err.WithLimit(social.MinPassword))
 		}
-		return because(ErrTooLong, err)
+		err.Code = social.CodeTooLong
+		return because(ErrTooLong, err.WithLimit(social.MaxPassword))
 	}
 	if strings.ContainsFunc(p, unicode.IsControl) {
 		return social.InvalidField(field, "must not contain control characters such as line breaks")
@@ -138,7 +142,7 @@ func validatePatch(p social.UserPatch) error {
 			return err
 		}
 		if *p.DisplayName != "" && !text.Visible(*p.DisplayName) {
-			return social.InvalidField("display_name", "must not be blank")
+			return social.InvalidField("display_name", "must not be blank").WithCode(social.CodeRequired)
 		}
 	}
 	if p.Bio != nil {
@@ -176,7 +180,8 @@ func validateText(field, s string, most int, refused func(rune) bool) error {
 		return social.InvalidField(field, "must be valid UTF-8")
 	}
 	if n := utf8.RuneCountInString(s); n > most {
-		return social.InvalidField(field, "must have at most %d characters, has %d", most, n)
+		return social.InvalidField(field, "must have at most %d characters, has %d", most, n).
+			WithCode(social.CodeTooLong).WithLimit(most)
 	}
 	if strings.ContainsFunc(s, refused) {
 		return social.InvalidField(field, "must not contain control characters")

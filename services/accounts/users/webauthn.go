@@ -175,7 +175,10 @@ func (s *Service) SecondFactorChallenge(ctx context.Context, who social.Identity
 	return social.WebAuthnOptions{PublicKey: options.Response}, nil
 }
 
-var errPasskey = &social.Error{Kind: social.Unauthenticated, Field: "credential", Detail: "is not a passkey that logs in here by itself; log in with your password"}
+var errPasskey = &social.Error{
+	Kind: social.Unauthenticated, Code: social.CodePasskeyRejected, Field: "credential",
+	Detail: "is not a passkey that logs in here by itself; log in with your password",
+}
 
 // PasskeyTicket checks the answer to a PasskeyChallenge.
 func (s *Service) PasskeyTicket(ctx context.Context, r social.WebAuthnResponse) (none social.Ticket, _ error) {

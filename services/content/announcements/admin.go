@@ -48,7 +48,9 @@ func (s *Service) Create(ctx context.Context, who social.Identity, n social.NewA
 			case err != nil:
 				return fmt.Errorf("count announcements: %w", err)
 			case others >= social.MaxAnnouncements:
-				return social.Errorf(social.Conflict, "the limit of %d announcements has been reached; remove one first", social.MaxAnnouncements)
+				return social.Errorf(social.Conflict,
+					"the limit of %d announcements has been reached; remove one first", social.MaxAnnouncements).
+					WithCode(social.CodeLimitReached)
 			}
 			return s.Admins.Administer(tx, who, social.ActAnnounce, a.Text, w.Mutations...)
 		})
@@ -136,7 +138,7 @@ func validate(a social.Announcement) error {
 	}
 	switch {
 	case !text.Visible(a.Text):
-		return social.InvalidField("text", "must not be blank")
+		return social.InvalidField("text", "must not be blank").WithCode(social.CodeRequired)
 	case far(&a.PublishedAt):
 		return social.InvalidField("publish_at", "must be within %d years", horizon)
 	case far(a.StartsAt):

@@ -35,7 +35,9 @@ func (s *Service) React(ctx context.Context, who social.Identity, id, emoji stri
 			return err
 		}
 		if len(used) >= social.MaxReactions && !slices.Contains(used, emoji) {
-			return social.Errorf(social.Conflict, "an announcement has at most %d different reactions; choose one of them", social.MaxReactions)
+			return social.Errorf(social.Conflict,
+				"an announcement has at most %d different reactions; choose one of them", social.MaxReactions).
+				WithCode(social.CodeLimitReached)
 		}
 		return s.write(tx, store.Mutation{Key: schema.Reaction(id, emoji, who.User), Op: store.Put})
 	})

@@ -130,7 +130,9 @@ func (s *Service) Put(ctx context.Context, who social.Identity, shortcode string
 				return nil, err
 			}
 			if len(all) >= social.MaxEmoji {
-				return nil, social.Errorf(social.Conflict, "a community can have at most %d custom emoji; remove one first", social.MaxEmoji)
+				return nil, social.Errorf(social.Conflict,
+					"a community can have at most %d custom emoji; remove one first", social.MaxEmoji).
+					WithCode(social.CodeLimitReached)
 			}
 		}
 		m, err := upload()

@@ -68,7 +68,8 @@ func checkDescription(d string) error {
 		return social.InvalidField("description", "must be valid UTF-8")
 	}
 	if n := utf8.RuneCountInString(d); n > social.MaxDescription {
-		return social.InvalidField("description", "must have at most %d characters, has %d", social.MaxDescription, n)
+		return social.InvalidField("description", "must have at most %d characters, has %d", social.MaxDescription, n).
+			WithCode(social.CodeTooLong).WithLimit(social.MaxDescription)
 	}
 	return nil
 }
@@ -85,7 +86,7 @@ func (s *Service) setThumbnail(ctx context.Context, who social.Identity, m *soci
 		content, err = s.open(ctx, image, original) // see files.Keep
 	}
 	if social.KindOf(err) == social.NotFound {
-		err = social.InvalidField("thumbnail", "%v", err)
+		err = social.InvalidField("thumbnail", "%v", err).WithCode(social.CodeUploadUnusable)
 	}
 	if err != nil {
 		return nil, err
@@ -95,7 +96,7 @@ func (s *Service) setThumbnail(ctx context.Context, who social.Identity, m *soci
 	case !image.IsPicture():
 		return nil, social.InvalidField("thumbnail", "is %s, but must be an image", image.Type)
 	case image.UsedBy != "":
-		return nil, social.InvalidField("thumbnail", "is already in use; upload it again")
+		return nil, social.InvalidField("thumbnail", "is already in use; upload it again").WithCode(social.CodeUploadUnusable)
 	}
 	ms := schema.UseMedia(schema.Thumbnail(m.ID, id))
 	if m.Thumbnail != nil {

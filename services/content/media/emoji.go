@@ -28,7 +28,9 @@ func (s *Service) UploadEmoji(ctx context.Context, r io.Reader) (social.Media, e
 		return social.Media{}, fmt.Errorf("read an upload: %w", err)
 	}
 	if len(file) > social.MaxEmojiBytes {
-		return social.Media{}, social.Errorf(social.TooLarge, "the image of an emoji can have at most %d KiB; make it smaller", social.MaxEmojiBytes>>10)
+		return social.Media{}, social.Errorf(social.TooLarge,
+			"the image of an emoji can have at most %d KiB; make it smaller",
+			social.MaxEmojiBytes>>10).WithCode(social.CodeFileTooLarge).WithLimit(social.MaxEmojiBytes)
 	}
 	p, err := s.picture(ctx, kind, bytes.NewReader(file), 0)
 	if err != nil {

@@ -141,7 +141,9 @@ func (s *Service) own(ctx context.Context, who social.Identity, id string) (sche
 }
 
 func none(id string) error {
-	return social.Errorf(social.NotFound, "there is no media %.40q; uploads that are not attached to a post expire after a day", id)
+	return social.Errorf(social.NotFound,
+		"there is no media %.40q; uploads that are not attached to a post expire after a day", id).
+		WithCode(social.CodeUploadUnusable)
 }
 
 func (s *Service) find(ctx context.Context, id string) (schema.Medium, error) {

@@ -28,7 +28,7 @@ const (
 	purgeRows    = 500
 )
 
-var errPurged = social.InvalidField("file", "is not allowed in this community")
+var errPurged = social.InvalidField("file", "is not allowed in this community").WithCode(social.CodeContentNotAllowed)
 
 // Purges is a node's copy of the rows of schema.Purged. It is safe for concurrent use.
 type Purges struct {

@@ -30,11 +30,14 @@ func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected 
 		return social.Media{}, fmt.Errorf("read an upload: %w", err)
 	}
 	if detected == matroska && (info.Unplayable || !info.Video && !info.Audio) {
-		return social.Media{}, social.InvalidField("file", "is Matroska with a track that browsers cannot play; save it as MP4 or WebM")
+		return social.Media{}, social.InvalidField("file",
+			"is Matroska with a track that browsers cannot play; save it as MP4 or WebM").WithCode(social.CodeFileUnreadable)
 	}
 	dataTracks, err := recordings.DataTracks(kind, file)
 	if errors.Is(err, recordings.ErrUnclear) {
-		return social.Media{}, social.InvalidField("file", "has a data track that may contain location metadata and cannot be removed; re-export the video as MP4")
+		return social.Media{}, social.InvalidField("file",
+			"has a data track that may contain location metadata and cannot be removed; re-export the video as MP4").
+			WithCode(social.CodeFileUnreadable)
 	}
 	if err != nil {
 		return social.Media{}, fmt.Errorf("read an upload: %w", err)

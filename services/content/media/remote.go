@@ -50,6 +50,7 @@ type pieceReply struct {
 	Downloading bool        `json:",omitempty"`
 	Unfit       bool        `json:",omitempty"`
 	Kind        social.Kind `json:",omitempty"`
+	Code        social.Code `json:",omitempty"`
 	Error       string      `json:",omitempty"`
 }
 
@@ -63,7 +64,7 @@ func (s *Service) Answer(request []byte) ([]byte, error) {
 	f, err := s.cached(r.remoteFile)
 	reply := pieceReply{Medium: f.Medium, Downloading: errors.Is(err, errDownloading), Unfit: errors.Is(err, errUnfit)}
 	if failure, ok := errors.AsType[*social.Error](err); ok {
-		reply.Kind, reply.Error = failure.Kind, failure.Detail
+		reply.Kind, reply.Code, reply.Error = failure.Kind, failure.Code, failure.Detail
 	} else if err != nil && !reply.Downloading {
 		return nil, err
 	}
@@ -94,7 +95,7 @@ func (s *Service) ask(ctx context.Context, node string, r pieceRequest) (schema.
 	case reply.Unfit:
 		err = unfit(r.Source)
 	case reply.Error != "":
-		err = &social.Error{Kind: reply.Kind, Detail: reply.Error}
+		err = &social.Error{Kind: reply.Kind, Code: reply.Code, Detail: reply.Error}
 	}
 	return reply.Medium, content, err
 }

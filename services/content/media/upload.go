@@ -79,7 +79,7 @@ func (s *Service) process(ctx context.Context, m schema.Medium, r io.Reader, add
 func detectPicture(r *bufio.Reader) (string, error) {
 	kind, err := detectType(r)
 	if err == nil && playableTypes[kind] != "" {
-		err = social.InvalidField("file", "is %s, but must be an image", kind)
+		err = social.InvalidField("file", "is %s, but must be an image", kind).WithCode(social.CodeFileUnreadable)
 	}
 	return kind, err
 }
@@ -91,7 +91,7 @@ func detectType(r *bufio.Reader) (string, error) {
 		return "", fmt.Errorf("read an upload: %w", err)
 	}
 	if len(head) == 0 {
-		return "", social.InvalidField("file", "is empty")
+		return "", social.InvalidField("file", "is empty").WithCode(social.CodeFileUnreadable)
 	}
 	kind := mimetype.Detect(head).String()
 	if kind == "image/vnd.mozilla.apng" {
@@ -104,13 +104,16 @@ func detectType(r *bufio.Reader) (string, error) {
 		if len(head) >= 8 && string(head[4:8]) == "ftyp" { // any other brand of MP4, such as 3GP and M4V
 			return "video/mp4", nil
 		}
-		return "", social.InvalidField("file", "is %s; supported formats are JPEG, PNG, GIF, WebP, HEIC and AVIF for images, MP4 and WebM for video, and MP3, Ogg, AAC, FLAC and WAV for audio", kind)
+		return "", social.InvalidField("file",
+			"is %s; supported formats are JPEG, PNG, GIF, WebP, HEIC and AVIF for images, MP4 and WebM for video, "+
+				"and MP3, Ogg, AAC, FLAC and WAV for audio", kind).WithCode(social.CodeFileUnreadable)
 	}
 	return kind, nil
 }
 
 func tooLarge(most int64) error {
-	return social.Errorf(social.TooLarge, "the file exceeds the limit of %d MiB; make it smaller", most>>20)
+	return social.Errorf(social.TooLarge, "the file exceeds the limit of %d MiB; make it smaller", most>>20).
+		WithCode(social.CodeFileTooLarge).WithLimit(int(most))
 }
 
 // spool writes an upload to a temporary file, which the caller must discard. There may be many slow

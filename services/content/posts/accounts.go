@@ -220,16 +220,20 @@ func (s *Service) vet(ctx context.Context, p social.Post, fresh bool) error {
 // vetFor is vet for a caller that has read the author's account.
 func (s *Service) vetFor(ctx context.Context, author account, p social.Post, fresh bool) error {
 	switch {
+	case author.standing == social.Pending:
+		return social.Errorf(social.Forbidden, "the account is %s", author.standing).WithCode(social.CodeApprovalPending)
 	case author.standing.Hidden():
-		return social.Errorf(social.Forbidden, "the account is %s", author.standing)
+		return social.Errorf(social.Forbidden, "the account is %s", author.standing).WithCode(social.CodeAccountSuspended)
 	case author.disabled:
-		return social.Errorf(social.Forbidden, "the account is disabled")
+		return social.Errorf(social.Forbidden, "the account is disabled").WithCode(social.CodeAccountDisabled)
 	case author.staff || s.policy == nil:
 		return nil
 	}
 	err := s.policy.Vet(ctx, p, fresh)
 	if errors.Is(err, social.ErrReview) && (!fresh || p.Visibility == social.Direct) {
-		return social.InvalidField("text", "contains words, links or mentions that need a moderator's approval; remove them, or create a new post that is not direct")
+		return social.InvalidField("text",
+			"contains words, links or mentions that need a moderator's approval; "+
+				"remove them, or create a new post that is not direct").WithCode(social.CodeReviewRequired)
 	}
 	return err
 }

@@ -86,7 +86,8 @@ func (s *Service) Pin(ctx context.Context, who social.Identity, id string) error
 			return err
 		}
 		if len(slices.DeleteFunc(pinned, func(v *view) bool { return v == nil })) >= social.MaxPins && !p.Pinned {
-			return social.Errorf(social.Conflict, "you have pinned %d posts; unpin one first", social.MaxPins)
+			return social.Errorf(social.Conflict, "you have pinned %d posts; unpin one first", social.MaxPins).
+				WithCode(social.CodeLimitReached)
 		}
 		return s.pin(tx, p, store.Put)
 	})

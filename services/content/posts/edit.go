@@ -22,7 +22,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 	if patch.Text != nil {
 		patch.Text = new(text.Lines(*patch.Text))
 	} else if patch == (social.PostPatch{Host: patch.Host}) {
-		return social.Post{}, social.InvalidField("text", "is required unless you set media")
+		return social.Post{}, social.InvalidField("text", "is required unless you set media").WithCode(social.CodeRequired)
 	}
 	var p social.Post
 	err := s.changeOwn(ctx, who, id, func(tx context.Context, stored social.Post) (err error) {

@@ -27,7 +27,8 @@ func (s *Service) FeatureTag(ctx context.Context, who social.Identity, name stri
 	}
 	err = s.vet(ctx, social.Post{Author: who.User, Text: "#" + name}, false)
 	if social.KindOf(err) == social.Invalid {
-		return social.InvalidField("tag", "is not allowed in this community; choose another")
+		return social.InvalidField("tag", "is not allowed in this community; choose another").
+			WithCode(social.CodeContentNotAllowed)
 	} else if err != nil {
 		return err
 	}
@@ -37,7 +38,8 @@ func (s *Service) FeatureTag(ctx context.Context, who social.Identity, name stri
 			return err
 		}
 		if len(featured) >= social.MaxFeaturedTags && !slices.Contains(featured, tag) {
-			return social.Errorf(social.Conflict, "you feature %d hashtags; remove one first", len(featured))
+			return social.Errorf(social.Conflict, "you feature %d hashtags; remove one first", len(featured)).
+				WithCode(social.CodeLimitReached)
 		}
 		return s.mark(tx, store.Mutation{Key: schema.FeaturedTag(who.User, tag), Op: store.Put, Fields: []store.FieldValue{schema.Text(schema.FieldSpelling, name)}})
 	})

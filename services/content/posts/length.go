@@ -38,7 +38,8 @@ func validateField(field, s string, most int) error {
 	}
 	if utf8.RuneCountInString(s) > most { // Length is never more, and slower
 		if n := text.Length(s); n > most {
-			return social.InvalidField(field, "must have at most %d characters, has %d", most, n)
+			return social.InvalidField(field, "must have at most %d characters, has %d", most, n).
+				WithCode(social.CodeTooLong).WithLimit(most)
 		}
 	}
 	if !text.Visible(s) {
@@ -47,4 +48,6 @@ func validateField(field, s string, most int) error {
 	return nil
 }
 
-func blank(field string) error { return social.InvalidField(field, "must not be blank") }
+func blank(field string) error {
+	return social.InvalidField(field, "must not be blank").WithCode(social.CodeRequired)
+}

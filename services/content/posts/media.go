@@ -18,7 +18,9 @@ import (
 // is deleted with it.
 func (s *Service) media(ctx context.Context, who social.Identity, post string, ids []string) ([]social.Media, error) {
 	if len(ids) > social.MaxPictures {
-		return nil, social.InvalidField("media", "a post can have at most %d images, or one video or audio file", social.MaxPictures)
+		return nil, social.InvalidField("media",
+			"a post can have at most %d images, or one video or audio file", social.MaxPictures).
+			WithCode(social.CodeTooManyAttachments).WithLimit(social.MaxPictures)
 	}
 	var all []social.Media
 	for i, id := range ids {
@@ -28,16 +30,17 @@ func (s *Service) media(ctx context.Context, who social.Identity, post string, i
 		}
 		m, err := consistency.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.medium(ctx, who, id) })
 		if social.KindOf(err) == social.NotFound {
-			return nil, social.InvalidField(field, "%v", err)
+			return nil, social.InvalidField(field, "%v", err).WithCode(social.CodeUploadUnusable)
 		}
 		if err != nil {
 			return nil, err
 		}
 		if m.UsedBy != "" && m.UsedBy != post {
-			return nil, social.InvalidField(field, "is already in use; upload it again")
+			return nil, social.InvalidField(field, "is already in use; upload it again").WithCode(social.CodeUploadUnusable)
 		}
 		if all = append(all, m.Media); len(ids) > 1 && !m.IsPicture() {
-			return nil, social.InvalidField(field, "a video or audio file must be the only attachment")
+			return nil, social.InvalidField(field, "a video or audio file must be the only attachment").
+				WithCode(social.CodeTooManyAttachments).WithLimit(social.MaxPictures)
 		}
 	}
 	return all, nil
@@ -49,7 +52,9 @@ const uploadLife = 23 * time.Hour
 
 // medium returns one of who's uploads, or NotFound.
 func (s *Service) medium(ctx context.Context, who social.Identity, id string) (schema.Medium, error) {
-	none := social.Errorf(social.NotFound, "you have no upload %.40q; uploads that are not attached to a post expire after a day", id)
+	none := social.Errorf(social.NotFound,
+		"you have no upload %.40q; uploads that are not attached to a post expire after a day", id).
+		WithCode(social.CodeUploadUnusable)
 	if _, ok := social.SlotOf(id); !ok {
 		return schema.Medium{}, none
 	}

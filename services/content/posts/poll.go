@@ -34,7 +34,7 @@ func validatePoll(p *social.NewPoll, now time.Time) error {
 			return social.InvalidField(field, "must have at most %d bytes in JSON; shorten it", social.MaxOptionBytes)
 		}
 		if slices.ContainsFunc(p.Options[:i], func(other string) bool { return text.Name(other) == text.Name(option) }) {
-			return social.InvalidField(field, "is listed twice; remove one")
+			return social.InvalidField(field, "is listed twice; remove one").WithCode(social.CodeDuplicatePollOption)
 		}
 	}
 	return nil
@@ -73,7 +73,7 @@ func (s *Service) Vote(ctx context.Context, who social.Identity, id string, choi
 	return s.mark(ctx, vote)
 }
 
-var errVoted = social.Errorf(social.Conflict, "You have already voted on this poll")
+var errVoted = social.Errorf(social.Conflict, "You have already voted on this poll").WithCode(social.CodeAlreadyVoted)
 
 // VoteOnce is like Vote, but fails with Conflict if who has voted.
 func (s *Service) VoteOnce(ctx context.Context, who social.Identity, id string, choices []int) error {
@@ -102,7 +102,7 @@ func (s *Service) ballot(ctx context.Context, who social.Identity, id string, ch
 	case p.Poll == nil:
 		return vote, p, social.Errorf(social.Conflict, "the post has no poll")
 	case !s.now().Before(p.Poll.EndsAt):
-		return vote, p, social.Errorf(social.Conflict, "the poll has ended")
+		return vote, p, social.Errorf(social.Conflict, "the poll has ended").WithCode(social.CodePollEnded)
 	case len(choices) == 0 || len(choices) > 1 && !p.Poll.Multiple:
 		return vote, p, social.InvalidField("choices", "must be one choice, or several if the poll allows multiple")
 	}
@@ -167,7 +167,9 @@ func (s *Service) checkPollEdit(ctx context.Context, p social.Post, patch social
 		return fmt.Errorf("read the votes of post %s: %w", p.ID, err)
 	}
 	if len(votes) > 0 {
-		return social.Errorf(social.Conflict, "the text and media cannot be changed because the poll has votes; send the poll with your change, or reply to the post")
+		return social.Errorf(social.Conflict,
+			"the text and media cannot be changed because the poll has votes; "+
+				"send the poll with your change, or reply to the post").WithCode(social.CodePollHasVotes)
 	}
 	return nil
 }

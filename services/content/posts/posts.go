@@ -115,5 +115,5 @@ func New(cfg Config) *Service {
 }
 
 func noPost(id string) error {
-	return social.Errorf(social.NotFound, "there is no post %.40q", id)
+	return social.Errorf(social.NotFound, "there is no post %.40q", id).WithCode(social.CodePostNotFound)
 }

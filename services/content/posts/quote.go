@@ -27,7 +27,8 @@ func (s *Service) quote(ctx context.Context, who social.Identity, n *social.NewP
 		denied, err = consistency.Latest(ctx, func(ctx context.Context) (bool, error) { return s.quoteDenied(ctx, who, &quoted) })
 	}
 	if n.Quote = quoted.ID; denied && err == nil {
-		err = social.InvalidField("quote", "the author does not allow you to quote this post")
+		err = social.InvalidField("quote", "the author does not allow you to quote this post").
+			WithCode(social.CodeQuoteNotAllowed)
 	}
 	return err
 }

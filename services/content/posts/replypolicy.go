@@ -24,7 +24,10 @@ func (s *Service) MayReply(ctx context.Context, who social.Identity, parent soci
 	if parent.ReplyPolicy == social.ReplyFollowers {
 		allowed = "its author's followers and " + allowed
 	}
-	return &social.Error{Kind: social.Forbidden, Field: "reply_to", Detail: "this post takes replies only from " + allowed}
+	return &social.Error{
+		Kind: social.Forbidden, Code: social.CodeReplyNotAllowed, Field: "reply_to",
+		Detail: "this post takes replies only from " + allowed,
+	}
 }
 
 func (s *Service) replyDenied(ctx context.Context, who social.Identity, p *social.Post) (bool, error) {

@@ -32,7 +32,9 @@ func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, 
 	case err != nil:
 		return err
 	case !repostable(&original, who.User, v):
-		return social.Errorf(social.Forbidden, "only public and unlisted posts can be reposted, and your own followers-only posts to your followers")
+		return social.Errorf(social.Forbidden,
+			"only public and unlisted posts can be reposted, and your own followers-only posts to your followers").
+			WithCode(social.CodeRepostNotAllowed)
 	}
 	self, err := s.self(ctx, who)
 	if err != nil {

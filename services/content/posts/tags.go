@@ -25,7 +25,8 @@ func (s *Service) FollowTag(ctx context.Context, who social.Identity, tag string
 			return err
 		}
 		if len(followed) >= social.MaxFollowedTags && !slices.Contains(followed, tag) {
-			return social.Errorf(social.Conflict, "you follow %d hashtags; unfollow one first", len(followed))
+			return social.Errorf(social.Conflict, "you follow %d hashtags; unfollow one first", len(followed)).
+				WithCode(social.CodeLimitReached)
 		}
 		return s.mark(tx,
 			schema.Set(schema.User(who.User), schema.Flag(schema.FieldFollowsTags, true)),

@@ -219,7 +219,7 @@ func hasMediaAndWarning(p social.Post) bool { return p.ContentWarning != "" && l
 func (s *Service) referred(ctx context.Context, who social.Identity, field, id string) (social.Post, error) {
 	v, err := s.confirmed(ctx, who, id)
 	if social.KindOf(err) == social.NotFound {
-		return social.Post{}, social.InvalidField(field, "there is no such post")
+		return social.Post{}, social.InvalidField(field, "there is no such post").WithCode(social.CodePostNotFound)
 	}
 	if err != nil {
 		return social.Post{}, err

@@ -99,9 +99,12 @@ func fits(stored schema.Filters, old, f social.ContentFilter) error {
 	}
 	switch {
 	case old.ID == "" && len(stored.All) >= social.MaxContentFilters:
-		return social.Errorf(social.Conflict, "you can have at most %d filters; delete one first", social.MaxContentFilters)
+		return social.Errorf(social.Conflict, "you can have at most %d filters; delete one first", social.MaxContentFilters).
+			WithCode(social.CodeLimitReached)
 	case size(f) > size(old) && entries > social.MaxFilterEntries:
-		return social.Errorf(social.Conflict, "your filters can have at most %d keywords and posts in all; remove some first", social.MaxFilterEntries)
+		return social.Errorf(social.Conflict,
+			"your filters can have at most %d keywords and posts in all; remove some first", social.MaxFilterEntries).
+			WithCode(social.CodeLimitReached)
 	}
 	return nil
 }

@@ -190,7 +190,7 @@ func (s *Service) checkLimit(ctx context.Context, r store.Range, what string) er
 		return fmt.Errorf("count %s: %w", r.Prefix, err)
 	}
 	if n >= r.Limit {
-		return social.Errorf(social.Conflict, "there are %d %s", n, what)
+		return social.Errorf(social.Conflict, "there are %d %s", n, what).WithCode(social.CodeLimitReached)
 	}
 	return nil
 }

@@ -100,7 +100,8 @@ func (s *Service) Add(ctx context.Context, who social.Identity, id, ref string) 
 		return err
 	}
 	if blocked[member] {
-		return social.Errorf(social.Forbidden, "cannot add to the list: one of the two accounts blocks the other")
+		return social.Errorf(social.Forbidden, "cannot add to the list: one of the two accounts blocks the other").
+			WithCode(social.CodeBlocked)
 	}
 	key := schema.ListMember(who.User, id, member)
 	return txn.Run(ctx, who.User, func(tx context.Context) error {

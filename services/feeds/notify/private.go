@@ -55,7 +55,9 @@ func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, ke
 func (s *Service) checkLimit(ctx context.Context, r store.Range) error {
 	n, err := s.rows.Count(ctx, r)
 	if err == nil && n >= r.Limit {
-		err = social.Errorf(social.Conflict, "there can be no more than %d %s; remove one first", n, schema.KindOf(r.Family).Name)
+		err = social.Errorf(social.Conflict,
+			"there can be no more than %d %s; remove one first", n, schema.KindOf(r.Family).Name).
+			WithCode(social.CodeLimitReached)
 	}
 	return err
 }
@@ -194,7 +196,8 @@ func (s *Service) AddMember(ctx context.Context, who social.Identity, name, othe
 		return err
 	}
 	if blocked[member] {
-		return social.Errorf(social.Forbidden, "cannot add the member: one of the two accounts blocks the other")
+		return social.Errorf(social.Forbidden, "cannot add the member: one of the two accounts blocks the other").
+			WithCode(social.CodeBlocked)
 	}
 	return txn.Run(ctx, owner, func(tx context.Context) error {
 		if err := s.checkLimit(tx, schema.Below(schema.Channel(owner, id), schema.FamilyChannelMember, "", social.MaxChannelMembers)); err != nil {

@@ -27,8 +27,12 @@ type Applications struct {
 }
 
 var (
-	errNoKey      = social.Errorf(social.Unauthenticated, "not the operator token or a valid application key; create a key with `grapevine applications create NAME`")
-	errKeyRevoked = social.Errorf(social.Unauthenticated, "the key was revoked or has expired; create a new one with `grapevine applications create NAME`")
+	errNoKey = social.Errorf(social.Unauthenticated,
+		"not the operator token or a valid application key; create a key with `grapevine applications create NAME`").
+		WithCode(social.CodeTokenInvalid)
+	errKeyRevoked = social.Errorf(social.Unauthenticated,
+		"the key was revoked or has expired; create a new one with `grapevine applications create NAME`").
+		WithCode(social.CodeTokenInvalid)
 )
 
 // Authenticate decodes and verifies a key. It fails with Unauthenticated unless the key is valid,

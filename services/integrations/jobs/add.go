@@ -74,7 +74,8 @@ func (s *Service) AddBatch(ctx context.Context, who social.Identity, queue, once
 	for i := range b.jobs {
 		b.jobs[i].Queue = queue
 		if wrong, ok := errors.AsType[*social.Error](s.check(who, &b.jobs[i])); ok {
-			return nil, social.InvalidField(fmt.Sprintf("jobs[%d].%s", i, wrong.Field), "%s", wrong.Detail)
+			field := fmt.Sprintf("jobs[%d].%s", i, wrong.Field)
+			return nil, social.InvalidField(field, "%s", wrong.Detail).WithCode(wrong.Code).With(wrong.Params)
 		}
 	}
 	return s.add(ctx, b)

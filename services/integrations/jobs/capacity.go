@@ -63,5 +63,7 @@ func (r *capacity) take(ctx context.Context, cfg Config, user, queue string, job
 			return nil
 		}
 	}
-	return social.Errorf(social.Overloaded, "%d jobs are waiting in %s; let workers finish some first", social.MaxWaitingJobs, queue)
+	return social.Errorf(social.Overloaded,
+		"%d jobs are waiting in %s; let workers finish some first", social.MaxWaitingJobs, queue).
+		WithCode(social.CodeQueueFull)
 }

@@ -73,7 +73,8 @@ func present(user, queue string) store.Mutation { return schema.Set(schema.Queue
 func (s *Service) checkRoomForQueue(ctx context.Context, user, queue string) error {
 	n, err := s.cfg.Rows.Count(ctx, schema.Of(schema.FamilyQueue, user, "", false, social.MaxQueues))
 	if err == nil && n >= social.MaxQueues && !isBuiltin(queue) {
-		return social.Errorf(social.Conflict, "you have reached the limit of %d queues; use one of them, or delete one", n)
+		return social.Errorf(social.Conflict, "you have reached the limit of %d queues; use one of them, or delete one", n).
+			WithCode(social.CodeLimitReached)
 	}
 	return err
 }

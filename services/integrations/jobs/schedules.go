@@ -44,7 +44,8 @@ func (s *Service) SetSchedule(ctx context.Context, who social.Identity, in socia
 			}
 		}
 		if len(others) >= social.MaxSchedules {
-			return social.Errorf(social.Conflict, "the queue has reached the limit of %d schedules; delete one first", len(others))
+			return social.Errorf(social.Conflict,
+				"the queue has reached the limit of %d schedules; delete one first", len(others)).WithCode(social.CodeLimitReached)
 		}
 		return s.inQueue(tx, who.User, in.Queue, store.Write{Mutations: []store.Mutation{present(who.User, in.Queue), schema.NewSchedule(who.User, in, now)}})
 	})

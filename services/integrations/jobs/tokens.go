@@ -25,7 +25,9 @@ import (
 // is valid while its row exists; the row holds no secret. It shares nothing with login tokens, so
 // no other code can mistake it for one.
 
-var errBadToken = social.Errorf(social.Unauthenticated, "the worker token is not valid, was revoked, or was disabled by a password reset; create another with `grapevine jobs tokens create QUEUE`")
+var errBadToken = social.Errorf(social.Unauthenticated,
+	"the worker token is not valid, was revoked, or was disabled by a password reset; "+
+		"create another with `grapevine jobs tokens create QUEUE`").WithCode(social.CodeTokenInvalid)
 
 // tokenText returns the text of a worker token. The queue comes last because it may contain periods.
 func tokenText(cluster secrets.Secret, user, queue, id string) string {
@@ -109,7 +111,8 @@ func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, desc
 			case err != nil:
 				return fmt.Errorf("count the tokens of %s: %w", queue, err)
 			case n >= social.MaxWorkerTokens:
-				return social.Errorf(social.Conflict, "the queue has reached the limit of %d tokens; revoke one first", n)
+				return social.Errorf(social.Conflict, "the queue has reached the limit of %d tokens; revoke one first", n).
+					WithCode(social.CodeLimitReached)
 			}
 			return s.inQueue(tx, who.User, queue, w)
 		})

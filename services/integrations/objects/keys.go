@@ -78,7 +78,8 @@ func (s *Service) newKey(ctx context.Context, who social.Identity, description s
 			return social.AccessKey{}, fmt.Errorf("count access keys: %w", err)
 		}
 		if n >= social.MaxAccessKeys {
-			return social.AccessKey{}, social.Errorf(social.Conflict, "the account has reached the limit of %d access keys; revoke one first", n)
+			return social.AccessKey{}, social.Errorf(social.Conflict,
+				"the account has reached the limit of %d access keys; revoke one first", n).WithCode(social.CodeLimitReached)
 		}
 		authorized, err := lookup.Authorize(tx, s.cfg.Rows, who)
 		if err != nil {

@@ -21,7 +21,8 @@ func (s *Service) check(who social.Identity, h *social.Webhook, events []string)
 		return social.InvalidField("description", "must be valid UTF-8 without control characters")
 	}
 	if utf8.RuneCountInString(h.Description) > social.MaxWebhookDescription {
-		return social.InvalidField("description", "must have at most %d characters", social.MaxWebhookDescription)
+		return social.InvalidField("description", "must have at most %d characters", social.MaxWebhookDescription).
+			WithCode(social.CodeTooLong).WithLimit(social.MaxWebhookDescription)
 	}
 	var err error
 	h.Events, err = foldEvents(events, who.User == social.Operators)

@@ -82,7 +82,8 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 			return social.Webhook{}, fmt.Errorf("count webhooks of %s: %w", who.User, err)
 		}
 		if n >= social.MaxWebhooks {
-			return social.Webhook{}, social.Errorf(social.Conflict, "you have reached the limit of %d webhooks; delete one first", n)
+			return social.Webhook{}, social.Errorf(social.Conflict,
+				"you have reached the limit of %d webhooks; delete one first", n).WithCode(social.CodeLimitReached)
 		}
 		authorized, err := lookup.Authorize(tx, s.cfg.Rows, who)
 		if err != nil {

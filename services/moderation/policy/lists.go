@@ -101,8 +101,9 @@ func (s *Service) EachRule(ctx context.Context, list social.SignUpList, under st
 }
 
 var (
-	errNoAddress = social.InvalidField("email", "is required in this community")
-	errNetwork   = social.Errorf(social.Forbidden, "this community accepts no sign-ups from your network; contact the moderators")
+	errNoAddress = social.InvalidField("email", "is required in this community").WithCode(social.CodeRequired)
+	errNetwork   = social.Errorf(social.Forbidden,
+		"this community accepts no sign-ups from your network; contact the moderators").WithCode(social.CodeNetworkBlocked)
 )
 
 // applyLists decides on an email address and a client by the lists that are in use. Either may be empty.

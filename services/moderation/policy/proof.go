@@ -38,7 +38,7 @@ func (s *Service) checkProof(n social.NewUser) (challenge string, expires time.T
 		return "", expires, social.Errorf(social.Forbidden,
 			"this community requires a proof of work; "+
 				"sign up in its web app at %s/join, or send the solution of a challenge as proof",
-			strings.TrimSuffix(s.PublicURL, "/"))
+			strings.TrimSuffix(s.PublicURL, "/")).WithCode(social.CodeProofRequired)
 	}
 	var solution altcha.Payload
 	plain, _ := base64.StdEncoding.DecodeString(n.Proof) // what is malformed has no expiry
@@ -50,7 +50,7 @@ func (s *Service) checkProof(n social.NewUser) (challenge string, expires time.T
 	solved, _ := altcha.VerifySolutionSafe(n.Proof, challengeKey(s.Secrets.Load().Current(), n.Username), false)
 	if !solved || !isCurrent {
 		return "", expires, &social.Error{
-			Kind: social.Forbidden, Field: "proof",
+			Kind: social.Forbidden, Code: social.CodeProofInvalid, Field: "proof",
 			Detail: "is wrong, has expired, or is for another username; solve a new challenge",
 		}
 	}

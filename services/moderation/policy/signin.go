@@ -48,7 +48,9 @@ func forMethod(settings social.Settings, n social.NewUser) (social.Settings, err
 			settings.SignUp = social.SignUpOpen
 		}
 	case sso.Only:
-		return settings, social.Errorf(social.Forbidden, "single sign-on is the only way to sign up here; log in with %s in a browser", sso.Name)
+		return settings, social.Errorf(social.Forbidden,
+			"single sign-on is the only way to sign up here; log in with %s in a browser", sso.Name).
+			WithCode(social.CodeSSORequired)
 	}
 	return settings, nil
 }
@@ -77,8 +79,8 @@ func (s *Service) checkPerson(ctx context.Context, inUse []social.SignUpList, pe
 	rules, err := s.ReadRules(ctx, ranges...)
 	blocks := func(r social.SignUpRule) bool { return r.InForce(s.Now()) && r.Effect != social.EffectApproval }
 	if slices.ContainsFunc(rules, blocks) {
-		return social.Errorf(social.Forbidden,
-			"this community accepts no sign-up or link from you; contact the moderators")
+		return social.Errorf(social.Forbidden, "this community accepts no sign-up or link from you; contact the moderators").
+			WithCode(social.CodeSignUpRefused)
 	}
 	return err
 }

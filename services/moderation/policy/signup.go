@@ -15,7 +15,10 @@ import (
 	"grapevine/store"
 )
 
-var errNoInvite = &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is invalid, used up or expired; ask for a new one"}
+var errNoInvite = &social.Error{
+	Kind: social.Forbidden, Code: social.CodeInviteInvalid, Field: "invite",
+	Detail: "is invalid, used up or expired; ask for a new one",
+}
 
 // Precheck returns the error with which Admit would reject a sign-up now.
 func (s *Service) Precheck(ctx context.Context, n social.NewUser) error {
@@ -97,9 +100,13 @@ func (s *Service) checkMode(ctx context.Context, mode social.SignUpMode, code st
 	case mode == social.SignUpOpen, mode == social.SignUpApproval && code == "":
 		return invite, nil
 	case mode == social.SignUpClosed:
-		return invite, social.Errorf(social.Forbidden, "this community is closed to new accounts")
+		return invite, social.Errorf(social.Forbidden, "this community is closed to new accounts").
+			WithCode(social.CodeSignUpClosed)
 	case code == "":
-		return invite, &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is required to sign up here; ask a moderator for one"}
+		return invite, &social.Error{
+			Kind: social.Forbidden, Code: social.CodeInviteRequired, Field: "invite",
+			Detail: "is required to sign up here; ask a moderator for one",
+		}
 	}
 	invite, err = s.Invite(ctx, code)
 	if social.KindOf(err) == social.NotFound || err == nil && (invite.Uses >= invite.MaxUses || !s.Now().Before(invite.ExpiresAt)) {

@@ -17,7 +17,8 @@ const day = 24 * time.Hour
 
 // filteredError does not name the filter, because that would help users to evade it.
 func filteredError(field string) error {
-	return social.InvalidField(field, "contains words or links that this community does not allow; remove them")
+	return social.InvalidField(field, "contains words or links that this community does not allow; remove them").
+		WithCode(social.CodeContentNotAllowed)
 }
 
 // Screen rejects texts that match any filter, since they cannot be held for review.
@@ -36,7 +37,9 @@ func (s *Service) ScreenFor(ctx context.Context, author, field, said string) err
 	}
 	isNew, _, err := s.history(ctx, r.Settings, author)
 	if isNew && !slices.Contains(s.Staff(ctx), author) {
-		return social.InvalidField(field, "cannot have a link until your first post is %d days old; remove the link", r.NewcomerDays)
+		return social.InvalidField(field,
+			"cannot have a link until your first post is %d days old; remove the link", r.NewcomerDays).
+			WithCode(social.CodeNewAccountLimited)
 	}
 	return err
 }
@@ -74,9 +77,13 @@ func (r *rules) vet(p social.Post, isNew, overLimit bool) error {
 	case r.block.In(texts...):
 		return filteredError("text")
 	case isNew && p.ImportedAt != nil:
-		return social.Errorf(social.Forbidden, "a new account cannot import posts until its first post here is %d days old", r.NewcomerDays)
+		return social.Errorf(social.Forbidden,
+			"a new account cannot import posts until its first post here is %d days old", r.NewcomerDays).
+			WithCode(social.CodeNewAccountLimited)
 	case isNew && overLimit:
-		return social.Errorf(social.Forbidden, "a new account can post %d times in 24 hours, until its first post is %d days old; try again later", r.NewcomerPosts, r.NewcomerDays)
+		return social.Errorf(social.Forbidden,
+			"a new account can post %d times in 24 hours, until its first post is %d days old; try again later",
+			r.NewcomerPosts, r.NewcomerDays).WithCode(social.CodeNewAccountLimited)
 	case r.hold.In(texts...):
 		phrase, _ := r.hold.Find(texts...)
 		return heldError{fmt.Sprintf("It matches the filter “%s”", phrase)}

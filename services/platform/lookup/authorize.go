@@ -26,7 +26,7 @@ func Authorize(ctx context.Context, rows store.Rows, who social.Identity) (store
 	reset := schema.TextOf(found[0], schema.FieldReset)
 	if reset != "" && who.Generation != schema.Generation(found[0]) {
 		return store.FieldValue{}, social.Errorf(social.Unauthenticated,
-			"the account was logged out meanwhile; log in again")
+			"the account was logged out meanwhile; log in again").WithCode(social.CodeTokenInvalid)
 	}
 	return schema.Text(schema.FieldAuthorized, reset), nil
 }

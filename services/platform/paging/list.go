@@ -38,7 +38,8 @@ func Verify(pageReq social.PageRequest) (social.PageRequest, error) {
 
 // InvalidCursor returns the error for a cursor that does not belong to a list, a thread or a search.
 func InvalidCursor(of string) error {
-	return social.InvalidField("cursor", "is not a valid cursor for this %s; omit it to start from the first page", of)
+	return social.InvalidField("cursor", "is not a valid cursor for this %s; omit it to start from the first page", of).
+		WithCode(social.CodeInvalidCursor)
 }
 
 // List defines how a list is paginated.

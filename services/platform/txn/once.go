@@ -118,7 +118,7 @@ func (o Once) recordFailure(ctx context.Context, which store.FieldValue) {
 func conflictIfDeleted[T any](found T, err error) (T, error) {
 	if social.KindOf(err) == social.NotFound {
 		err = &social.Error{
-			Kind: social.Conflict, Field: "Idempotency-Key",
+			Kind: social.Conflict, Code: social.CodeIdempotencyKeyDeleted, Field: "Idempotency-Key",
 			Detail: "the object created with this key was deleted; use a new key to create it again",
 		}
 	}

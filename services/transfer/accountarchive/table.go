@@ -135,7 +135,8 @@ func (t *table) resolveKind() error {
 	case len(says) > 1:
 		return social.InvalidField("body", "has columns of both %s and %s; remove those that do not belong", nameOf(says[0]), nameOf(says[1]))
 	case len(says) == 0 && t.kind == "":
-		return social.InvalidField("type", "is required, because the file does not say what kind of list it is: following, blocks, mutes, bookmarks or domains")
+		return social.InvalidField("type", "is required, because the file does not say what kind of list it is: "+
+			"following, blocks, mutes, bookmarks or domains").WithCode(social.CodeImportTypeRequired)
 	case len(says) == 0:
 	case t.kind == "":
 		t.kind = says[0]

@@ -38,7 +38,8 @@ const (
 // convert converts a HEIF file to a type that prepare reads.
 func (s *Processor) convert(ctx context.Context, kind string, file io.Reader) (converted []byte, as string, err error) {
 	if len(s.converter) == 0 {
-		return nil, "", social.InvalidField("file", "is %s, which this node cannot convert; send it as JPEG", kind)
+		return nil, "", social.InvalidField("file", "is %s, which this node cannot convert; send it as JPEG", kind).
+			WithCode(social.CodeFileUnreadable)
 	}
 	data, err := io.ReadAll(file)
 	if err != nil {
@@ -54,7 +55,8 @@ func (s *Processor) convert(ctx context.Context, kind string, file io.Reader) (c
 		return nil, "", tooManyPixels(width, height, s.pixels)
 	}
 	if _, rows := largest(h.of(h.primary)); kind == HEIC && rows < 2 { // see decodeItem
-		return nil, "", social.InvalidField("file", "is a HEIC image with a single row of pixels; send it as JPEG or PNG")
+		return nil, "", social.InvalidField("file", "is a HEIC image with a single row of pixels; send it as JPEG or PNG").
+			WithCode(social.CodeFileUnreadable)
 	}
 	memory := convertMemory + convertPixelBytes*width*height
 	converter := exec.CommandContext(ctx, s.converter[0], slices.Concat(s.converter[1:], []string{kind, strconv.Itoa(memory)})...)
@@ -64,7 +66,9 @@ func (s *Processor) convert(ctx context.Context, kind string, file io.Reader) (c
 	}
 	switch {
 	case errors.As(err, new(*exec.ExitError)):
-		return nil, "", social.InvalidField("file", "the image is damaged, or needs too much time or memory to convert; send it as JPEG")
+		return nil, "", social.InvalidField("file",
+			"the image is damaged, or needs too much time or memory to convert; send it as JPEG").
+			WithCode(social.CodeFileUnreadable)
 	case err != nil:
 		return nil, "", fmt.Errorf("convert an image: %w", err)
 	case bytes.HasPrefix(converted, []byte("\x89PNG")):

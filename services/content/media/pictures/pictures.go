@@ -165,9 +165,11 @@ func tooManyPixels(width, height, most int) error {
 
 func unreadable(err error) error {
 	if isUnsupported(err) {
-		return social.InvalidField("file", "is an unsupported kind of JPEG (%v); save it as a standard JPEG or as PNG", err)
+		return social.InvalidField("file", "is an unsupported kind of JPEG (%v); save it as a standard JPEG or as PNG", err).
+			WithCode(social.CodeFileUnreadable)
 	}
-	return social.InvalidField("file", "the image is unreadable or truncated (%v); save it again as JPEG or PNG", err)
+	return social.InvalidField("file", "the image is unreadable or truncated (%v); save it again as JPEG or PNG", err).
+		WithCode(social.CodeFileUnreadable)
 }
 
 func prepare(kind string, file []byte, side int) (Picture, error) {
