@@ -130,6 +130,7 @@ func TestUnpublishablePostIsRejectedOrFailsWithReason(t *testing.T) {
 		if job = awaitJob(s, 0, ada, job.ID, social.JobDead); job.Attempts != 1 || !strings.Contains(job.Error, "no such post") {
 			t.Errorf("the answer to a deleted post ended as %+v", job)
 		}
+		s.Equal("post_not_found", job.ErrorCode)
 		// A payload supplied by the client could name another account's file.
 		queue := "/v1/queues/" + social.ImportsQueue
 		s.Expect(http.StatusUnprocessableEntity, 0, ada, "POST", queue+"/jobs", map[string]any{"payload": 1}, nil)

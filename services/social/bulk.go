@@ -64,6 +64,7 @@ type BulkLine struct {
 	ID     string `json:"id,omitempty" doc:"With ids=true: the new ID of the line's account or post."`
 	Field  string `json:"field,omitempty" doc:"The invalid field."`
 	Detail string `json:"detail,omitempty" doc:"Why the line was rejected, and how to fix it."`
+	Code   Code   `json:"code,omitempty" doc:"Why the line was rejected, for programs."`
 }
 
 // BulkDone is the last line of the response to a bulk file.

@@ -27,6 +27,7 @@ type Job struct {
 	Attempts    int             `json:"attempts" doc:"Attempts since the job was created or manually retried."`
 	MaxAttempts int             `json:"max_attempts"`
 	Error       string          `json:"error,omitempty" doc:"Why the last attempt failed."`
+	ErrorCode   Code            `json:"error_code,omitempty" doc:"The code of that error, if a node has given up a job of a built-in queue."`
 	Errors      []JobError      `json:"errors,omitempty" doc:"The latest 20 failed attempts, oldest first. They are kept when the job is retried or completed."`
 	Result      json.RawMessage `json:"result,omitempty" doc:"The result that the worker reported."`
 	Progress    *JobProgress    `json:"progress,omitempty" doc:"How far an import has got, while it runs."`

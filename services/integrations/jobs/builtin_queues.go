@@ -172,7 +172,7 @@ func (w worker) do(ctx context.Context, user string, reply leaseReply) (failed, 
 	result, failed := w.attempt(ctx, who, job)
 	switch social.KindOf(failed) {
 	case social.Invalid, social.NotFound, social.Forbidden, social.Conflict, social.TooLarge:
-		_, err = w.GiveUp(ctx, who, job.ID, job.Lease, failed.Error())
+		_, err = w.settle(ctx, who, job.ID, job.Lease, giveUp(failed.Error(), social.CodeOf(failed)))
 	default:
 		if failed == nil {
 			_, err = w.Complete(ctx, who, job.ID, job.Lease, result)

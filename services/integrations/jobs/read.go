@@ -76,7 +76,7 @@ func shown(j schema.JobRecord, leased time.Time) social.Job {
 	case j.State == social.JobWaiting:
 		out.RunAt = &j.At
 	default:
-		out.FinishedAt = &j.At
+		out.FinishedAt, out.ErrorCode = &j.At, j.ErrorCode
 	}
 	return out
 }

@@ -65,11 +65,16 @@ func (s *Service) Fail(ctx context.Context, who social.Identity, id, lease, why 
 
 // GiveUp is Fail for a job that must not be tried again: it is dead at once.
 func (s *Service) GiveUp(ctx context.Context, who social.Identity, id, lease, why string) (social.Job, error) {
-	return s.settle(ctx, who, id, lease, func(j *schema.JobRecord, now time.Time) string {
+	return s.settle(ctx, who, id, lease, giveUp(why, ""))
+}
+
+// giveUp returns the end of a lease that leaves the job dead. Only the built-in queues have a code.
+func giveUp(why string, code social.Code) func(*schema.JobRecord, time.Time) string {
+	return func(j *schema.JobRecord, now time.Time) string {
 		fail(j, why, now)
-		j.State = social.JobDead
+		j.State, j.ErrorCode = social.JobDead, code
 		return died
-	})
+	}
 }
 
 // Snooze returns a leased job to its queue, where it is due after a pause. The attempt does not count.
@@ -148,7 +153,10 @@ func (s *Service) settled(ctx context.Context, who social.Identity, reported sch
 }
 
 func errLeaseEnded() error {
-	return &social.Error{Kind: social.Conflict, Field: "lease", Detail: "has expired: the job is back in its queue and another worker may have it; drop it and lease the next one"}
+	return &social.Error{
+		Kind: social.Conflict, Code: social.CodeLeaseExpired, Field: "lease",
+		Detail: "has expired: the job is back in its queue and another worker may have it; drop it and lease the next one",
+	}
 }
 
 // Extend sets a lease to end at the given duration from now.

@@ -100,6 +100,8 @@ var (
 	// See PendingPostFields.
 	FieldPostHasData = field(Field{Number: 130, Name: "post has data", Feature: AppData}, FamilyJob)
 
+	FieldJobErrorCode = field(Field{Number: 5, Name: "error code", Feature: JobErrorCodes}, FamilyJob)
+
 	FamilyJobPlace = family(Kind{Number: 72, Name: "job index", Key: Parts{userID("user"), label("queue"), label("place")},
 		Origin: source, Lifetime: withQueue, Handler: nobody,
 		Export: imported, Restore: notRestored(firstStep), Feed: notFed(redundant), Access: Neutral})

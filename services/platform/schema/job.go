@@ -158,6 +158,9 @@ type JobRecord struct {
 	Result   []byte // JSON, nil for none
 	Progress *social.JobProgress
 
+	// ErrorCode is the code of Error. It is stored only with a dead job.
+	ErrorCode social.Code
+
 	// Duplicates are the places in which the job was added, if several nodes added it.
 	Duplicates []JobPlace
 }
@@ -249,6 +252,9 @@ func (j JobRecord) fields() []store.FieldValue {
 	if j.Result != nil {
 		fields = append(fields, store.FieldValue{ID: FieldResult, Value: j.Result})
 	}
+	if j.State == social.JobDead { // also if it is empty, to replace that of an earlier failure
+		fields = append(fields, Text(FieldJobErrorCode, string(j.ErrorCode)))
+	}
 	if len(j.Errors) > 0 {
 		record := errorsRecord{Version: errorsVersion}
 		for _, e := range j.Errors {
@@ -280,6 +286,9 @@ func DecodeJob(id string, row crdt.Row) (JobRecord, error) {
 	}
 	if f, ok := row.Field(FieldResult); ok && j.State == social.JobDone {
 		j.Result = f.Value
+	}
+	if j.State == social.JobDead {
+		j.ErrorCode = social.Code(TextOf(row, FieldJobErrorCode))
 	}
 	return j, nil
 }

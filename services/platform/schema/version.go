@@ -47,6 +47,9 @@ var WholeCases = feature(Feature{
 	Name: "keeping all evidence, and a removed post's likes and replies, for an appeal", Version: 6, Before: omitted,
 })
 
+// JobErrorCodes is social.Job.ErrorCode.
+var JobErrorCodes = feature(Feature{Name: "error codes of failed jobs", Version: 6, Before: omitted})
+
 // DisabledAutoDelete is the effect of a password reset on a rule that deletes old posts.
 var DisabledAutoDelete = feature(Feature{
 	Name: "disabling automatic deletion by a password reset", Version: 6, Before: written,

@@ -110,7 +110,7 @@ func report(batch []*line, ids bool, done *social.BulkDone) (results []social.Bu
 		switch {
 		case l.refused != nil:
 			done.Refused++
-			result := social.BulkLine{Line: l.number, Detail: l.refused.Error()}
+			result := social.BulkLine{Line: l.number, Detail: l.refused.Error(), Code: social.CodeOf(l.refused)}
 			var wrong *social.Error
 			if errors.As(l.refused, &wrong) {
 				result.Field, result.Detail = wrong.Field, wrong.Detail
