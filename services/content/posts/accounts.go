@@ -102,7 +102,10 @@ func (s *Service) Withheld(ctx context.Context, viewer social.Identity, ids []st
 	if len(follows) == 0 {
 		return withheld, nil
 	}
-	rows, err := optional(s.rows.GetMany(ctx, follows))
+	rows, err := s.rows.GetMany(ctx, follows)
+	if !mustNotGuess(ctx) {
+		rows, err = optional(rows, err)
+	}
 	for i, row := range rows {
 		withheld[schema.Other(follows[i])] = !row.Exists()
 	}

@@ -40,7 +40,11 @@ func (s *Service) hideBlocked(ctx context.Context, viewer social.Identity, views
 		if v == nil || v.post.Author == viewer.User {
 			continue
 		}
-		if blocked[v.post.Author] || unknown && !v.post.Visibility.Open() {
+		isInDoubt := unknown && !v.post.Visibility.Open()
+		if isInDoubt && mustNotGuess(ctx) {
+			return err
+		}
+		if blocked[v.post.Author] || isInDoubt {
 			views[i] = nil
 		}
 	}
