@@ -12,6 +12,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/node/ops/finding"
 	"grapevine/services/social"
@@ -27,6 +28,7 @@ func TestTheReferencePagesAreCurrent(t *testing.T) {
 	for name, write := range map[string]func(*testing.T, *markdown){
 		"Settings": writeSettings, "Commands": writeCommands, "Limits": writeLimits, "Metrics": writeMetrics,
 		"Findings": writeFindings,
+		"Errors": writeErrors,
 	} {
 		t.Run(name, func(t *testing.T) {
 			var page markdown
@@ -71,6 +73,18 @@ func asCode(text string) string {
 		return ""
 	}
 	return "`" + text + "`"
+}
+
+func writeErrors(_ *testing.T, page *markdown) {
+	page.paragraph("Every [error of `/v1`](../api.md#errors) has one of these as its `code`.")
+	for _, group := range apitypes.CodeGroups() {
+		page.paragraph("## " + group.Name)
+		page.paragraph(group.About)
+		page.table("Code", "Meaning")
+		for _, c := range group.Codes {
+			page.row(asCode(string(c.Code)), c.Meaning)
+		}
+	}
 }
 
 func writeSettings(_ *testing.T, page *markdown) {

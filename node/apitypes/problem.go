@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"grapevine/services/social"
 )
 
 // Problem is an error reply: RFC 9457 with the offending field as an extension.
@@ -16,6 +18,9 @@ type Problem struct {
 	Field    string         `json:"field,omitempty" doc:"The JSON field, parameter or header that is invalid." example:"username"`
 	Errors   []ProblemError `json:"errors,omitempty" nullable:"false" doc:"All errors found in the request."`
 
+	Code   social.Code        `json:"code" doc:"Tells errors apart, and never changes. Later releases add codes: treat one that you do not know by its status."`
+	Params social.ErrorParams `json:"params,omitzero" required:"false" doc:"Values from the detail, for wording the error yourself. The meaning of the code says which there are."`
+
 	// RetryAfter is how long to wait before a retry, from the reply's header; 0 if it has
 	// none.
 	RetryAfter time.Duration `json:"-"`
@@ -25,6 +30,20 @@ type Problem struct {
 type ProblemError struct {
 	Location string `json:"location,omitempty" doc:"Where the error is: body.FIELD, query.NAME, path.NAME or header.NAME." example:"body.username"`
 	Message  string `json:"message" doc:"What is wrong there."`
+}
+
+//go:generate go test -run TestTheCopiesOfTheErrorCodesAreCurrent -update .
+
+// CodeGroup documents related error codes.
+type CodeGroup struct {
+	Name, About string
+	Codes       []CodeMeaning
+}
+
+// CodeMeaning documents an error code.
+type CodeMeaning struct {
+	Code    social.Code
+	Meaning string
 }
 
 // ProblemPrefix is the prefix of every problem's Type.

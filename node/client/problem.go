@@ -17,12 +17,23 @@ func StatusOf(err error) int {
 	return 0
 }
 
+// CodeOf returns the code of a *Problem. It is empty for any other error, and for the reply of a proxy.
+func CodeOf(err error) Code {
+	if p, ok := errors.AsType[*Problem](err); ok {
+		return p.Code
+	}
+	return ""
+}
+
 // parseProblem converts any error reply to a Problem, including one from a proxy.
 func parseProblem(resp *http.Response, body []byte) *Problem {
 	p := &Problem{}
 	body = bytes.ToValidUTF8(body, []byte("?")) // the decoder would make three bytes of each invalid one
 	if json.Unmarshal(body, p) != nil || p.Title == "" {
 		p = &Problem{Title: http.StatusText(resp.StatusCode), Detail: firstLine(body)}
+	}
+	if p.Code == "" && strings.HasPrefix(p.Type, ProblemPrefix) { // earlier releases send none
+		p.Code = Code(strings.ReplaceAll(p.Kind(), "-", "_"))
 	}
 	p.Status = resp.StatusCode
 	p.RetryAfter = RetryAfter(resp.Header)

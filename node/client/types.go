@@ -14,6 +14,10 @@ type (
 	Page[T any] = social.Page[T]
 	// PageRequest selects a page of a list.
 	PageRequest = social.PageRequest
+	// Code tells errors apart. CodeOf returns that of an error.
+	Code = social.Code
+	// ErrorParams are the values in the detail of a Problem.
+	ErrorParams = social.ErrorParams
 
 	User             = social.User
 	UserPatch        = social.UserPatch

@@ -386,6 +386,9 @@ func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 	if err := json.Unmarshal(w.Body.Bytes(), &p); err != nil || w.Header().Get("Content-Type") != "application/problem+json" || p.Status != w.Code || p.Detail == "" {
 		f.T.Errorf("%s: status %d is no problem: %v: %s", a, w.Code, err, w.Body)
 	}
+	if !slices.Contains(f.doc.Components.Schemas["ErrorCode"].Enum, any(string(p.Code))) {
+		f.T.Errorf("%s: the problem has no documented code: %s", a, w.Body)
+	}
 	if w.Code >= 500 && w.Code != http.StatusServiceUnavailable {
 		f.T.Errorf("%s: status %d: %s", a, w.Code, w.Body)
 	}

@@ -79,7 +79,9 @@ func (x *exchange) authorize(need access) error {
 		x.who = social.Identity{User: social.Operators}
 	case (need == visitorOrOperator || need == operator || need == application) && x.IsOperator():
 	case need == operator:
-		return gateway.NewError(gateway.Unauthorized, "Authorization", "not the operator token of this cluster; `grapevine token --secret-file FILE` prints it")
+		return gateway.NewError(gateway.Unauthorized, "Authorization",
+			"not the operator token of this cluster; `grapevine token --secret-file FILE` prints it").
+			WithCode(social.CodeTokenInvalid)
 	case social.IsClientToken(token) && need != application:
 		return x.authorizeApp(need, token)
 	case need == application || need == applicationOnly:

@@ -149,7 +149,9 @@ func (a *api) changes(x *exchange) error {
 	reader, err := a.Changes.Open(asked.after, asked.filter, asked.group)
 	switch {
 	case errors.Is(err, changes.ErrCursor):
-		return gateway.NewError(gateway.BadRequest, "after", "is not a valid cursor for this feed; send the last cursor that you received, or \"beginning\"")
+		return gateway.NewError(gateway.BadRequest, "after",
+			"is not a valid cursor for this feed; send the last cursor that you received, or \"beginning\"").
+			WithCode(social.CodeInvalidCursor)
 	case errors.Is(err, changes.ErrDraining):
 		return store.ErrUnavailable
 	case err != nil:

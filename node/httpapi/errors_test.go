@@ -59,6 +59,9 @@ func TestEveryErrorHasItsReply(t *testing.T) {
 			if rec.Code != c.status || p.Kind() != c.kind {
 				t.Errorf("status %d %q, want %d %q", rec.Code, p.Kind(), c.status, c.kind)
 			}
+			if general := strings.ReplaceAll(c.kind, "-", "_"); string(p.Code) != general {
+				t.Errorf("code %q, want %q", p.Code, general)
+			}
 			if got := rec.Header().Get("Retry-After") != ""; got != c.retry {
 				t.Errorf("Retry-After given: %v, want %v", got, c.retry)
 			}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -503,6 +504,9 @@ func problemOf(t testing.TB, rec *httptest.ResponseRecorder) *client.Problem {
 	}
 	if p.Status != rec.Code || p.Title == "" || !strings.HasPrefix(p.Type, client.ProblemPrefix) {
 		t.Errorf("problem %+v does not describe status %d", *p, rec.Code)
+	}
+	if !slices.Contains(codeSchema().Enum, any(string(p.Code))) {
+		t.Errorf("problem %+v has no declared code", *p)
 	}
 	return p
 }

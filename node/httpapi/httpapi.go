@@ -229,7 +229,7 @@ func (a *api) noRoute(w http.ResponseWriter, r *http.Request) {
 	if allowed == "" && a.Pages != nil && wantsPage(r) {
 		a.Pages.NotFound(x.Exchange)
 	} else if allowed == "" {
-		x.Fail(gateway.NewError(gateway.NotFound, "", "no such path; /openapi.json lists all paths"))
+		x.Fail(errUnknownPath)
 	} else if !x.Preflight(allowed) {
 		x.Header().Set("Allow", allowed)
 		x.Fail(gateway.NewError(gateway.WrongMethod, "", "this path allows "+allowed))

@@ -77,6 +77,8 @@ func (a *api) humaConfig() huma.Config {
 	registry.RegisterTypeAlias(reflect.TypeFor[huma.ErrorModel](), reflect.TypeFor[apitypes.Problem]())
 	registry.RegisterTypeAlias(reflect.TypeFor[social.NotificationKind](), reflect.TypeFor[notificationKindEnum]())
 	registry.RegisterTypeAlias(reflect.TypeFor[social.Data](), reflect.TypeFor[dataObject]())
+	registry.RegisterTypeAlias(reflect.TypeFor[social.Code](), reflect.TypeFor[anyCode]())
+	registry.Map()[codeSchemaName] = codeSchema()
 	format := huma.Format{Marshal: encodeJSON, Unmarshal: decodeJSON}
 	return huma.Config{
 		OpenAPI: &huma.OpenAPI{

@@ -25,7 +25,9 @@ func (x *exchange) checkScope(need social.Scope) error {
 	case x.who.App == "" || need == anyScope:
 		return nil
 	case need == noApps:
-		return gateway.NewError(gateway.Forbidden, "", "no scope allows an app to do this; use the token of a login, from POST /v1/sessions")
+		return gateway.NewError(gateway.Forbidden, "",
+			"no scope allows an app to do this; use the token of a login, from POST /v1/sessions").
+			WithCode(social.CodeAppsNotAllowed)
 	}
 	return x.who.Need(need)
 }

@@ -82,7 +82,8 @@ func (p *Paging) openCursor(x *exchange) error {
 	}
 	text, ok := x.api.seals.open(p.Cursor, x.pageOf())
 	if p.Cursor = text; !ok {
-		return social.InvalidField("cursor", "is not a valid cursor for this list; omit it to start from the first page")
+		return social.InvalidField("cursor", "is not a valid cursor for this list; omit it to start from the first page").
+			WithCode(social.CodeInvalidCursor)
 	}
 	return nil
 }

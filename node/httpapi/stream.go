@@ -97,7 +97,8 @@ func (a *api) live(x *exchange) error {
 	}
 	defer s.Close()
 	if x.loggedOut(x.r.Context()) { // the login ended before s could be notified
-		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is no longer valid; log in again")
+		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is no longer valid; log in again").
+			WithCode(social.CodeTokenInvalid)
 	}
 	if x.r.Method == http.MethodHead {
 		x.Header().Set("Content-Type", eventStream)
@@ -123,7 +124,9 @@ func typesOf(query url.Values) []string {
 }
 
 func badEvent() error {
-	return gateway.NewError(gateway.BadRequest, apitypes.HeaderLastEventID, "is not a valid event ID; send the ID of the last event that you received, or omit it to start a new stream")
+	return gateway.NewError(gateway.BadRequest, apitypes.HeaderLastEventID,
+		"is not a valid event ID; send the ID of the last event that you received, or omit it to start a new stream").
+		WithCode(social.CodeInvalidCursor)
 }
 
 // eventSink sends events to a client. A call fails if the client accepts nothing for

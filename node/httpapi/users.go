@@ -92,7 +92,8 @@ func accountIDs(ctx context.Context) (ids []string, given bool, err error) {
 	}
 	ids = slices.DeleteFunc(ids, func(id string) bool { return id == "" })
 	if len(ids) > maxIDs {
-		err = social.InvalidField("ids", "has more than %d IDs; request them in smaller batches", maxIDs)
+		err = social.InvalidField("ids", "has more than %d IDs; request them in smaller batches", maxIDs).
+			WithCode(social.CodeTooManyItems).WithLimit(maxIDs)
 	}
 	return ids, given, err
 }

@@ -37,7 +37,10 @@ func (x *exchange) admit() error {
 	return err
 }
 
-var errBadSignature = &social.Error{Kind: social.Unauthenticated, Field: media.SignatureParam, Detail: "is invalid or has expired; load the post or profile again for a new URL"}
+var errBadSignature = &social.Error{
+	Kind: social.Unauthenticated, Code: social.CodeSignatureInvalid, Field: media.SignatureParam,
+	Detail: "is invalid or has expired; load the post or profile again for a new URL",
+}
 
 // mustProveIdentity reports whether authorize fails for the request unless it has the valid token of
 // an account, a worker or an application.
@@ -87,7 +90,9 @@ func (x *exchange) admitKey(ctx context.Context) error {
 	}
 	err := x.AdmitVisitor(ctx)
 	if errors.Is(err, social.ErrMembersOnly) {
-		return social.Errorf(social.Unauthenticated, "this community is for members only, and the key is for public data; create a key without --public-only")
+		return social.Errorf(social.Unauthenticated,
+			"this community is for members only, and the key is for public data; create a key without --public-only").
+			WithCode(social.CodeMembersOnly)
 	}
 	return err
 }

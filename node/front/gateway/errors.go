@@ -24,6 +24,9 @@ type Class struct {
 	Retry  bool   // a retry in a second may succeed
 }
 
+// GeneralCode returns the code of the errors of a class that have no specific one.
+func (c Class) GeneralCode() social.Code { return social.Code(strings.ReplaceAll(c.Name, "-", "_")) }
+
 // The classes of errors, in the order of their status.
 var (
 	BadRequest      = Class{http.StatusBadRequest, "bad-request", "Malformed request", false}
@@ -92,19 +95,28 @@ type Error struct {
 	Field  string      // the member, parameter or header that is wrong, if any
 	Detail string      // what is wrong, and what to do
 	Header http.Header // of the reply
+
+	Code   social.Code
+	Params social.ErrorParams
 }
 
 func (e *Error) Error() string { return e.Detail }
 
-// NewError returns an Error with the headers of its class. Field may be empty.
+// NewError returns an Error with the headers and the general code of its class. Field may be empty.
 func NewError(c Class, field, detail string) *Error {
-	e := &Error{Class: c, Field: field, Detail: detail, Header: http.Header{}}
+	e := &Error{Class: c, Field: field, Detail: detail, Header: http.Header{}, Code: c.GeneralCode()}
 	if c.Retry {
 		e.Header.Set("Retry-After", "1")
 	}
 	if c.Status == http.StatusUnauthorized {
 		e.Header.Set("WWW-Authenticate", `Bearer realm="grapevine"`)
 	}
+	return e
+}
+
+// WithCode gives the error a specific code, and returns it.
+func (e *Error) WithCode(code social.Code) *Error {
+	e.Code = code
 	return e
 }
 
@@ -146,7 +158,12 @@ func (x *Exchange) Classify(err error) *Error {
 	case entry >= 0 && causes[entry].specific:
 		return NewError(causes[entry].class, "", x.fill(causes[entry].detail))
 	case errors.As(err, &serviceErr) && serviceErr.Kind != social.Internal:
-		return NewError(kinds[serviceErr.Kind], serviceErr.Field, foreignID.ReplaceAllString(serviceErr.Detail, "with this ID"))
+		detail := foreignID.ReplaceAllString(serviceErr.Detail, "with this ID")
+		e := NewError(kinds[serviceErr.Kind], serviceErr.Field, detail)
+		e.Code, e.Params = social.CodeOf(serviceErr), serviceErr.Params
+		return e
+	case entry >= 0 && errors.Is(causes[entry].err, store.ErrPurged):
+		return NewError(causes[entry].class, "", causes[entry].detail).WithCode(social.CodeContentNotAllowed)
 	case entry >= 0:
 		return NewError(causes[entry].class, "", causes[entry].detail)
 	}

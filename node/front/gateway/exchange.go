@@ -107,7 +107,7 @@ func (x *Exchange) checkOpen() error {
 		}
 	}
 	if refuses := x.gateway.cfg.Refuses; refuses != nil && refuses(x.Request.Context()) && !x.policy.Exempt && !x.IsOperator() {
-		return NewError(Forbidden, "", "this community has blocked your network")
+		return NewError(Forbidden, "", "this community has blocked your network").WithCode(social.CodeNetworkBlocked)
 	}
 	closed := x.gateway.cfg.Closed
 	if closed == nil {
@@ -157,7 +157,8 @@ func (x *Exchange) resumeSession() error {
 	// A browser joins headers of the same name with commas. A token contains no comma.
 	for token := range strings.SplitSeq(strings.Join(x.Request.Header.Values(apitypes.HeaderSession), ","), ",") {
 		if token = strings.TrimSpace(token); token != "" && x.store.Resume(token) != nil {
-			return NewError(BadRequest, apitypes.HeaderSession, "invalid session token; send the one from the latest response, or none")
+			return NewError(BadRequest, apitypes.HeaderSession,
+				"invalid session token; send the one from the latest response, or none").WithCode(social.CodeInvalidSessionHeader)
 		}
 	}
 	return nil
