@@ -103,6 +103,13 @@ func postPath(id string) string  { return "/v1/posts/" + url.PathEscape(id) }
 
 func pageQuery(page social.PageRequest) string { return postQuery(page, nil) }
 
+// PostsByID returns up to 100 posts in the order of ids, without those that are deleted or hidden from the client.
+func (c *Client) PostsByID(ctx context.Context, ids ...string) ([]social.Post, error) {
+	var page social.Page[social.Post]
+	err := c.call(ctx, "GET", "/v1/posts?ids="+url.QueryEscape(strings.Join(ids, ",")), nil, &page)
+	return page.Items, err
+}
+
 // WithAncestors returns several posts, and those above them in their threads.
 func (c *Client) WithAncestors(ctx context.Context, ids ...string) (out social.Page[social.Post], err error) {
 	return out, c.call(ctx, "GET", "/v1/timelines/context?ids="+url.QueryEscape(strings.Join(ids, ",")), nil, &out)

@@ -57,6 +57,8 @@ var rules = map[string]rule{
 	"list-timeline": {id: "lists", queries: filters[:3]}, "list-user-posts": {queries: filters[:3]},
 	"search": {queries: searches}, "list-trending-tags": {},
 
+	"get-posts": {id: "posts", queries: []string{"?ids={id}"}},
+
 	"list-trending-posts": {}, "list-trending-links": {},
 	"link-timeline":       {queries: []string{"?url=https://example.org/" + markOf("ada-public"), "?url=https://example.org/" + markOf("ada-followers")}},
 	"list-removed-trends": {}, "remove-trend": {id: "hidden", body: `{"kind":"post","subject":"{id}"}`}, "restore-trend": {id: "list-ada"},

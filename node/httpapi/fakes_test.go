@@ -301,7 +301,11 @@ func (f fakePosts) Totals(context.Context, string) (posts.Totals, error) { retur
 func (f fakePosts) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	return &hello, f.recordRefs(id).do(ctx, viewer, social.PageRequest{})
 }
+func (f fakePosts) ByID(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error) {
+	return f.WithAncestors(ctx, viewer, ids)
+}
 func (f fakePosts) WithAncestors(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error) {
+	f.recordRefs(ids...)
 	return f.Views(ctx, viewer, ids)
 }
 func (f fakePosts) Views(ctx context.Context, viewer social.Identity, _ []string) ([]*social.Post, error) {

@@ -38,6 +38,17 @@ func (a *api) postRoutes() {
 		body, err := a.Encoder.encode(post)
 		return raw(body), err
 	})
+	register(a, visitor.scoped("read:statuses"), replies[social.Page[social.Post]](a, huma.Operation{
+		OperationID: "get-posts", Method: http.MethodGet, Path: "/v1/posts", Tags: tags,
+		Summary: "Get several posts by their IDs",
+		Description: "They are on one page, in the order of `ids`, each once. Posts that are unknown, deleted or " +
+			"hidden from you are left out. If a post cannot be reached, the response is 503.",
+	}), func(ctx context.Context, in *struct {
+		IDs []string `query:"ids" maxItems:"100" doc:"The IDs of up to 100 posts. Without any, the page is empty."`
+	}) (*rawReply, error) {
+		found, err := a.Posts.ByID(ctx, viewer(ctx), in.IDs)
+		return a.pageOfPosts(social.Page[*social.Post]{Items: found}, err)
+	})
 	register(a, account.scoped("write:statuses"), huma.Operation{
 		OperationID: "edit-post", Method: http.MethodPatch, Path: "/v1/posts/{id}", Tags: tags,
 		Summary: "Edit your post",

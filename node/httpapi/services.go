@@ -108,6 +108,7 @@ type Publishing interface {
 type Posts interface {
 	Totals(ctx context.Context, author string) (posts.Totals, error)
 	View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error)
+	ByID(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error)
 	WithAncestors(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error)
 	Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
