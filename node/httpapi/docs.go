@@ -14,6 +14,8 @@ import (
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"grapevine/node/apitypes"
 )
 
 // docsFiles are the page that shows the OpenAPI document, and its assets. They are
@@ -24,6 +26,18 @@ var docsFiles embed.FS
 
 // docsPolicy lets the page load its own style and script, and nothing else.
 const docsPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+
+// essentials are the IDs of the operations with which the page begins: those that an app with its own users needs, in
+// the order in which it needs them.
+var essentials = []string{
+	"create-application-key",
+	"renew-session", "log-out",
+	"get-user", "list-users", "update-user",
+	"follow", "unfollow", "list-followers", "list-following",
+	"upload-media", "create-post", "get-post", "get-posts", "edit-post", "delete-post",
+	"like-post", "unlike-post", "get-thread",
+	"home-timeline", "list-user-posts", "list-notifications", "stream",
+}
 
 // docsRoutes registers the page that shows the OpenAPI document.
 func (a *api) docsRoutes() {
@@ -69,6 +83,7 @@ func (a *api) renderDocs() ([]byte, error) {
 type docs struct {
 	Title       string
 	Description []string // paragraphs
+	Essentials  []docsOperation
 	Groups      []docsGroup
 	Schemas     []docsSchema
 }
@@ -101,6 +116,7 @@ type docsSchema struct {
 	Name, Doc, Find string
 	Type            []docsType
 	Fields          []docsField
+	Codes           []apitypes.CodeGroup
 }
 
 // docsRun is a part of a text, either code or prose.
@@ -125,14 +141,18 @@ func searchText(parts []string) string {
 // docsOf groups the operations of a document by tag, and sorts each group by path.
 func docsOf(spec *huma.OpenAPI) docs {
 	d := docs{Title: spec.Info.Title, Description: strings.Split(spec.Info.Description, "\n\n")}
-	groups := map[string][]docsOperation{}
+	groups, byID := map[string][]docsOperation{}, map[string]docsOperation{}
 	for _, path := range slices.Sorted(maps.Keys(spec.Paths)) {
 		item := spec.Paths[path]
 		for _, op := range []*huma.Operation{item.Get, item.Post, item.Put, item.Patch, item.Delete} {
 			if op != nil {
-				groups[op.Tags[0]] = append(groups[op.Tags[0]], docsOperationOf(spec, op))
+				byID[op.OperationID] = docsOperationOf(spec, op)
+				groups[op.Tags[0]] = append(groups[op.Tags[0]], byID[op.OperationID])
 			}
 		}
+	}
+	for _, id := range essentials {
+		d.Essentials = append(d.Essentials, byID[id])
 	}
 	for _, tag := range spec.Tags {
 		d.Groups = append(d.Groups, docsGroup{tag.Name, groups[tag.Name]})
@@ -211,6 +231,9 @@ func docsSchemaOf(name string, s *huma.Schema) docsSchema {
 			Name: field, Doc: p.Description, Required: slices.Contains(s.Required, field), Type: docsTypes(p),
 		})
 		find = append(find, field, p.Description)
+	}
+	if name == codeSchemaName {
+		out.Codes, find = apitypes.CodeGroups(), append(find, docsBounds(s))
 	}
 	out.Find = searchText(find)
 	return out

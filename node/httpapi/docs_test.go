@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -128,6 +129,31 @@ func TestDocsHaveNoBrokenLinks(t *testing.T) {
 			break
 		} else if err != nil {
 			t.Fatalf("the page is not well formed: %v", err)
+		}
+	}
+}
+
+func TestDocsBeginWithTheOperationsThatAnAppNeeds(t *testing.T) {
+	t.Parallel()
+	a, _ := newAPI(t, nil)
+	_, main, _ := strings.Cut(docsPage(t, a), "<main>")
+	first, _, _ := strings.Cut(main, "</section>")
+	var linked []string
+	for _, link := range regexp.MustCompile(`href="#([^"]*)"`).FindAllStringSubmatch(first, -1) {
+		linked = append(linked, link[1])
+	}
+	if !slices.Equal(linked, essentials) {
+		t.Errorf("the page begins with %q, want %q", linked, essentials)
+	}
+}
+
+func TestDocsListEveryErrorCode(t *testing.T) {
+	t.Parallel()
+	a, _ := newAPI(t, nil)
+	page := docsPage(t, a)
+	for _, code := range codeSchema().Enum {
+		if !strings.Contains(page, "<td><code>"+code.(string)+"</code></td>") {
+			t.Errorf("%s is not there", code)
 		}
 	}
 }
