@@ -56,7 +56,7 @@ func (a *api) backupRoutes() {
 		Summary:     "Stream partitions of this node, for a backup",
 		Description: "Each partition is a consistent snapshot and ends with a count of its rows; a stream without it is incomplete. 503 when this node does not own the first partition or has not caught up with it. `grapevine backup` writes these streams to a file.",
 		Parameters: []*huma.Param{
-			parameter("partitions", "Comma-separated partition IDs.", true, text),
+			parameter("partitions", "The IDs of partitions.", true, listOrText()),
 			parameter("as_is", "Return local data even if this node no longer owns it or has not caught up.", false, flag),
 			parameter("from", "The ID of another node, from which this one is to fetch the partitions.", false, text),
 			parameter("files", "Include file contents.", false, flag),
@@ -105,7 +105,7 @@ func (a *api) stream(d declaration, h func(*exchange) error, op huma.Operation) 
 			x.Fail(err)
 			return
 		}
-		restorePlus(r.URL, op.Parameters)
+		normalizeQuery(r.URL, op.Parameters)
 		a.endStream(x, h(x))
 	})
 }

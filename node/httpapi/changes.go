@@ -72,7 +72,8 @@ func (a *api) changeRoutes() {
 		Summary: "Read the change feed", Description: changesText,
 		Parameters: []*huma.Param{
 			{Name: "after", In: "query", Schema: text, Description: "The last cursor that you received, or `beginning` for a snapshot of all data followed by live changes. Defaults to new changes only."},
-			{Name: "types", In: "query", Schema: text, Description: "Comma-separated object types: " + strings.Join(changes.Types(false), ", ") + ". Defaults to all."},
+			{Name: "types", In: "query", Schema: listOrText(),
+				Description: "Object types: " + strings.Join(changes.Types(false), ", ") + ". Defaults to all."},
 			{Name: "direct", In: "query", Schema: flag, Description: "Include direct posts."},
 			{Name: "group", In: "query", Schema: text, Description: "Share the feed with the other consumers in this group, on any node. Each receives the " +
 				"changes of some accounts. The group resumes from its last acknowledged cursor; `after` applies only where there is none."},
@@ -116,9 +117,7 @@ type changesQuery struct {
 func readChangesQuery(r *http.Request) (f changesQuery, _ error) {
 	query := r.URL.Query()
 	f.after = cmp.Or(r.Header.Get(apitypes.HeaderLastEventID), query.Get("after"))
-	if named := strings.Join(query["types"], ","); named != "" {
-		f.filter.Types = strings.Split(named, ",")
-	}
+	f.filter.Types = listOf(query, "types")
 	for name, value := range map[string]*bool{"direct": &f.filter.Direct, "brief": &f.brief} {
 		var wrong error
 		if *value, wrong = readBool(query, name); wrong != nil {

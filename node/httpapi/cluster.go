@@ -308,10 +308,10 @@ func (a *api) planRoutes() {
 		Security:    optionalOperator,
 		Errors:      []int{http.StatusNotFound},
 	}, func(ctx context.Context, in *struct {
-		Add    []string `query:"add,explode" maxItems:"100" doc:"WEIGHT or WEIGHT:ZONE of a node to add. The default weight is 100." example:"100:rack1"`
-		Remove []string `query:"remove,explode" maxItems:"100" doc:"The ID or short ID of a node to remove."`
-		Weight []string `query:"weight,explode" maxItems:"100" doc:"NODE:WEIGHT sets a new weight."`
-		Zone   []string `query:"zone,explode" maxItems:"100" doc:"NODE:ZONE sets a new zone; empty for none."`
+		Add    []string `query:"add" maxItems:"100" doc:"WEIGHT or WEIGHT:ZONE of a node to add. The default weight is 100." example:"100:rack1"`
+		Remove []string `query:"remove" maxItems:"100" doc:"The ID or short ID of a node to remove."`
+		Weight []string `query:"weight" maxItems:"100" doc:"NODE:WEIGHT sets a new weight."`
+		Zone   []string `query:"zone" maxItems:"100" doc:"NODE:ZONE sets a new zone; empty for none."`
 	}) (*planReply, error) {
 		p, err := a.Cluster.Plan(ctx, apitypes.RingChanges{Add: in.Add, Remove: in.Remove, Weight: in.Weight, Zone: in.Zone}, exchangeOf(ctx).IsOperator())
 		return &planReply{p}, err

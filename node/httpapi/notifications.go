@@ -157,7 +157,7 @@ type (
 func (a *api) notifications(ctx context.Context, in *struct {
 	Paging
 	Grouped bool                   `query:"grouped" default:"true" doc:"Whether similar notifications are combined into one item."`
-	Kinds   []notificationKindEnum `query:"kinds" maxItems:"100" doc:"Only these kinds, comma-separated. sign_up, report and warning are listed only if they are named here."`
+	Kinds   []notificationKindEnum `query:"kinds" maxItems:"100" doc:"Only these kinds. sign_up, report and warning are listed only if they are named here."`
 }) (*rawReply, error) {
 	var q social.NotificationQuery
 	if in.Grouped {

@@ -25,7 +25,10 @@ const guide = "Grapevine is a social backend. Every node serves the whole API.\n
 	"except for the community's description, log-in, sign-up and account recovery. Media URLs then have a signature, and expire after one to two days.\n\n" +
 	"Accounts: where a path has {user}, use an account's ID, its @name, or `me` for your own account. An account of another server is @name@host, once `GET /v1/resolve` has found it.\n\n" +
 	"Pagination: a list is {items, next}. Send `next` as `cursor` to get the next page. The last page has no `next`.\n\n" +
-	"Errors: an error is a Problem (RFC 9457). `detail` says what is wrong, and `field` says where. After a 429 or 503, wait for the " +
+	"Lists in a query: `kinds=like,mention` and `kinds=like&kinds=mention` mean the same. Of any other parameter " +
+	"that is repeated, the first value counts.\n\n" +
+	"Errors: an error is a Problem (RFC 9457). `code` is for programs, and the schema ErrorCode lists its values. " +
+	"`detail` says what is wrong, and `field` says where. After a 429 or 503, wait for the " +
 	"number of seconds in `Retry-After`, then try again.\n\n" +
 	"Retries: send an `Idempotency-Key` with a POST to make it safe to repeat, on any node.\n\n" +
 	"Reading your own writes: send the `Grapevine-Session` header of a response with your next request, and any node will reflect your " +
@@ -177,7 +180,7 @@ func (a *api) addOperation(rt route, op huma.Operation, input reflect.Type, toHu
 		op.Middlewares = slices.Insert(op.Middlewares, 0, a.authenticate(rt.need, rt.scope))
 	}
 	op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
-		restorePlus(exchangeOf(ctx.Context()).r.URL, ctx.Operation().Parameters)
+		normalizeQuery(exchangeOf(ctx.Context()).r.URL, ctx.Operation().Parameters)
 		next(ctx)
 	})
 	a.declared[op.Method+" "+op.Path] = rt

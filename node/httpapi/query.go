@@ -39,6 +39,55 @@ func unescaped(part string) (text string, ok bool) {
 	return text, true
 }
 
+// normalizeQuery rewrites the other forms that a query may have into the one that handlers read.
+func normalizeQuery(u *url.URL, declared []*huma.Param) {
+	restorePlus(u, declared)
+	for _, p := range declared {
+		if p.In == "query" && isList(p.Schema) {
+			u.RawQuery = joinList(u.RawQuery, p.Name)
+		}
+	}
+}
+
+// listOrText is the schema of a list that generated clients may also pass as one text with commas.
+func listOrText() *huma.Schema {
+	text := &huma.Schema{Type: huma.TypeString}
+	return &huma.Schema{AnyOf: []*huma.Schema{{Type: huma.TypeArray, Items: text}, text}}
+}
+
+func isList(s *huma.Schema) bool {
+	return s != nil && (s.Type == huma.TypeArray || slices.ContainsFunc(s.AnyOf, isList))
+}
+
+// joinList returns a query in which all items of a list are in one parameter, with commas between them. A parameter
+// without a value adds none.
+func joinList(query, list string) string {
+	var others, values []string
+	isGiven := false
+	for pair := range strings.SplitSeq(query, "&") {
+		escapedName, escaped, _ := strings.Cut(pair, "=")
+		if name, _ := unescaped(escapedName); name != list {
+			others = append(others, pair)
+			continue
+		}
+		if isGiven = true; escaped != "" {
+			values = append(values, escaped)
+		}
+	}
+	if !isGiven {
+		return query
+	}
+	return strings.Join(append(others, list+"="+strings.Join(values, ",")), "&")
+}
+
+// listOf returns the items of a list in a normalized query.
+func listOf(query url.Values, name string) []string {
+	if items := query.Get(name); items != "" {
+		return strings.Split(items, ",")
+	}
+	return nil
+}
+
 // restorePlus repairs the times in a query. A + in a query means a space, but
 // people write since=2026-01-05T15:00:00+02:00 unescaped, and a time has no space there.
 func restorePlus(u *url.URL, declared []*huma.Param) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -55,6 +54,19 @@ const streamText = "Events arrive as `text/event-stream` or, if the request upgr
 	"the ID of the token's account. A comment is sent every 15 s to keep the connection open. A client that reads nothing for 30 s is " +
 	"disconnected."
 
+const channelsText = "" +
+	"1 to %d of home, notifications, direct, public, list:ID, tag:NAME and channel:NAME. public:local and " +
+	"tag:NAME:local have only the posts of this community, and public:remote those of other servers. Add " +
+	":media to a public channel for the posts with media. Public and tag need no token. With the prefix " +
+	"concise:, as in concise:home, a timeline has the posts of ?concise=true; if types has post.deleted, it " +
+	"also reports recent posts that appear or disappear because of an edit, a follow, a block, a mute or a " +
+	"list."
+
+const eventTypesText = "" +
+	"The types of event to send: post, notification, message, post.updated, post.deleted, post.counts. " +
+	"Defaults to the first three. With notification.moderation, notifications include the kinds sign_up, " +
+	"report and warning."
+
 // streamRoutes registers the stream. It bypasses huma, the request timeout and the concurrency
 // limit.
 func (a *api) streamRoutes() {
@@ -63,8 +75,9 @@ func (a *api) streamRoutes() {
 		OperationID: "stream", Method: http.MethodGet, Path: streamPath, Tags: []string{"timelines"},
 		Summary: "Receive new posts, notifications and messages live", Description: streamText,
 		Parameters: []*huma.Param{
-			{Name: "channels", In: "query", Required: true, Schema: text, Description: fmt.Sprintf("1 to %d of home, notifications, direct, public, list:ID, tag:NAME and channel:NAME, separated by commas. public:local and tag:NAME:local have only the posts of this community, and public:remote those of other servers. Add :media to a public channel for the posts with media. Public and tag need no token. With the prefix concise:, as in concise:home, a timeline has the posts of ?concise=true; if types has post.deleted, it also reports recent posts that appear or disappear because of an edit, a follow, a block, a mute or a list.", live.MaxChannels)},
-			{Name: "types", In: "query", Schema: text, Description: "The types of event to send, separated by commas: post, notification, message, post.updated, post.deleted, post.counts. Defaults to the first three. With notification.moderation, notifications include the kinds sign_up, report and warning."},
+			{Name: "channels", In: "query", Required: true, Schema: listOrText(),
+				Description: fmt.Sprintf(channelsText, live.MaxChannels)},
+			{Name: "types", In: "query", Schema: listOrText(), Description: eventTypesText},
 			{Name: "last_event_id", In: "query", Schema: text, Description: "The same as Last-Event-ID, for clients that cannot set headers."},
 			{Name: "access_token", In: "query", Schema: text, Description: "The token, for clients that cannot set headers."},
 			{Name: apitypes.HeaderLastEventID, In: "header", Schema: text, Description: "The ID of the last event received, from any node."},
@@ -88,7 +101,8 @@ func (a *api) live(x *exchange) error {
 	if !ok {
 		return badEvent()
 	}
-	s, err := a.Live.Open(x.r.Context(), x.who, strings.Split(strings.Join(query["channels"], ","), ","), after, typesOf(query)...)
+	channels := strings.Split(query.Get("channels"), ",")
+	s, err := a.Live.Open(x.r.Context(), x.who, channels, after, listOf(query, "types")...)
 	if errors.Is(err, live.ErrCursor) {
 		return badEvent()
 	}
@@ -112,15 +126,6 @@ func (a *api) live(x *exchange) error {
 		}
 	}
 	return x.sendEvents(s, out)
-}
-
-// typesOf returns the event types that a query selects.
-func typesOf(query url.Values) []string {
-	named := strings.Join(query["types"], ",")
-	if named == "" {
-		return nil
-	}
-	return strings.Split(named, ",")
 }
 
 func badEvent() error {

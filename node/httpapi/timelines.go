@@ -109,7 +109,7 @@ func (a *api) timelineRoutes() {
 		Description: "Send the `reply_to` of a page of posts. It returns up to 200 posts of 25 levels, each once. A thread ends at a post that you cannot see, " +
 			"or have muted or filtered out of Home.",
 	}), func(ctx context.Context, in *struct {
-		IDs []string `query:"ids" maxItems:"100" doc:"The IDs of posts, comma-separated. Unknown IDs are skipped."`
+		IDs []string `query:"ids" maxItems:"100" doc:"The IDs of posts. Unknown IDs are skipped."`
 	}) (*rawReply, error) {
 		found, err := a.Posts.WithAncestors(ctx, viewer(ctx), in.IDs)
 		return a.pageOfPosts(social.Page[*social.Post]{Items: found}, err)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -86,10 +85,8 @@ type AccountIDs struct {
 // accountIDs returns the ids in AccountIDs, and whether the parameter was present. An empty one
 // selects no accounts, but huma treats it as absent.
 func accountIDs(ctx context.Context) (ids []string, given bool, err error) {
-	values, given := exchangeOf(ctx).r.URL.Query()["ids"]
-	for _, some := range values {
-		ids = slices.AppendSeq(ids, strings.SplitSeq(some, ","))
-	}
+	query := exchangeOf(ctx).r.URL.Query()
+	ids, given = listOf(query, "ids"), query.Has("ids")
 	ids = slices.DeleteFunc(ids, func(id string) bool { return id == "" })
 	if len(ids) > maxIDs {
 		err = social.InvalidField("ids", "has more than %d IDs; request them in smaller batches", maxIDs).
