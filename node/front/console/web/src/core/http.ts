@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals';
 import { serverNow, setClock } from './clock';
-import { explain } from './errors';
+import { type Code, explain, type Params } from './errors';
 import { language, t } from './i18n';
 import { endSession, seen, token, viewerID } from './session';
 import type { Schemas } from './types';
@@ -13,8 +13,9 @@ export const isReachable = signal(true);
 /** A failed request. Its status is 0 if there was no response. */
 export class Problem extends Error {
   readonly field: string | undefined;
-  /** As the server has worded it. The message is for the reader. */
-  readonly detail: string;
+  /** Absent from the app's own problems, and those of a proxy. */
+  readonly code: Code | undefined;
+  readonly params: Params;
 
   constructor(
     readonly status: number,
@@ -22,10 +23,12 @@ export class Problem extends Error {
     /** How many milliseconds the server asks to wait before another attempt. */
     readonly retryAfter = 0,
   ) {
-    const { detail = '', field = '', title } = problem; // the app's own have no title, and are translated
-    super(title || !detail ? explain(status, field, detail) : detail);
-    this.detail = detail;
-    this.field = problem.field;
+    const { detail = '', field, params = {}, title } = problem; // the app's own have no title, and are translated
+    const code = problem.code as Code | undefined; // that of a later release matches no case
+    super(title || !detail ? explain(status, { code, field, detail, params }) : detail);
+    this.code = code;
+    this.field = field;
+    this.params = params;
   }
 
   /** True if the same request may succeed later. */
@@ -35,12 +38,14 @@ export class Problem extends Error {
 }
 
 /** Returns the error of a failed job, which begins with its field if it has one. */
-export function problemOf({ error = '' }: Schemas['Job']) {
+export function problemOf({ error = '', error_code: code }: Schemas['Job']) {
   const [, field = '', detail = error] = /^([\w.[\]]+): (.*)/s.exec(error) ?? [];
-  return new Problem(422, { field, detail: explain(422, field, detail) });
+  return new Problem(422, { code, field, detail: explain(422, { code: code as Code | undefined, field, detail, params: {} }) });
 }
 
 export const hasStatus = (error: unknown, status: number) => error instanceof Problem && error.status === status;
+export const hasCode = (error: unknown, ...codes: Code[]): error is Problem =>
+  error instanceof Problem && codes.some((code) => code === error.code);
 export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
 
 /** Is the handler for a failure that the page can live with. Say why where it is used. */

@@ -2,7 +2,7 @@
 
 import { api } from '../core/api';
 import { checkMediaSize } from '../core/file-size';
-import { Problem, send } from '../core/http';
+import { hasCode, send } from '../core/http';
 import { t } from '../core/i18n';
 import type { Media, Post, Schemas } from '../core/types';
 import type { Outgoing, Refusal, Waiting } from './queue';
@@ -53,7 +53,7 @@ export async function step(thread: Waiting): Promise<{ change: Partial<Waiting>;
     return { change: { ...next, refusal }, accepted };
   } catch (error) {
     // An earlier attempt has published it, and it has been deleted since.
-    const isDeleted = isDelayed && error instanceof Problem && error.status === 409 && error.field === 'Idempotency-Key';
+    const isDeleted = isDelayed && hasCode(error, 'idempotency_key_deleted');
     if (isDeleted) return { change: { ...next, refusal: final(t('The post before this one was deleted.')) } };
     throw error;
   }

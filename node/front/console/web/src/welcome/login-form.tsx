@@ -1,5 +1,5 @@
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
-import { Problem } from '../core/http';
+import { hasCode } from '../core/http';
 import { t } from '../core/i18n';
 import { logIn } from '../core/login';
 import type { Schemas } from '../core/types';
@@ -7,7 +7,7 @@ import { community } from '../store/community';
 import { Button } from '../ui/button';
 import { Form, Input, Submit, type Values } from '../ui/form';
 import { Awaiting, credentials, nameField, passwordField } from './forms';
-import { ofLogin, reworded, suspensionOf, unconfirmedOf } from './refusals';
+import { isLockedOut, ofLogin, reworded, unconfirmedOf } from './refusals';
 import { ofSignOn, passkeyTicket, signOn, supportsPasskeys } from './tickets';
 
 type Credentials = Schemas['Credentials'];
@@ -42,10 +42,10 @@ export function LoginForm({ title = t('Log in'), send, ticket }: Props) {
     try {
       await (send ?? logIn)({ ...who, code });
     } catch (error) {
-      setSuspended(suspensionOf(error) && who);
+      setSuspended(isLockedOut(error) ? who : undefined);
       const address = unconfirmedOf(error);
       setUnconfirmed(address ? { who, address } : undefined);
-      if (!code && error instanceof Problem && error.field === 'code') setHalfway({ who, hasPasskeys: error.detail.includes('passkey') });
+      if (hasCode(error, 'second_factor_required')) setHalfway({ who, hasPasskeys: Boolean(error.params.passkey) });
       else reworded((problem) => (problem.status === 401 && ofSignOn(problem)) || ofLogin(problem))(error);
     }
   }

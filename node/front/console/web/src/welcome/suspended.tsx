@@ -2,7 +2,7 @@
 
 import { api } from '../core/api';
 import { save } from '../core/download';
-import { Problem, send } from '../core/http';
+import { hasCode, send } from '../core/http';
 import { t } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { ask } from '../ui/dialog';
@@ -20,7 +20,7 @@ const Code = () => (
 /** Sends a request with the code that was entered, or else with a passkey if the account needs one. */
 const withFactor = <T,>(who: Credentials, code: string | undefined, request: (body: Credentials) => Promise<T>) =>
   request({ ...who, code }).catch(async (error: unknown) => {
-    if (!(error instanceof Problem && error.detail.includes('passkey'))) throw error;
+    if (!(hasCode(error, 'second_factor_required') && error.params.passkey)) throw error;
     return request({ ...who, code: (await passkeyTicket(who)).ticket });
   });
 

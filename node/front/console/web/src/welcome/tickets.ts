@@ -37,9 +37,9 @@ export interface Flow {
   next: string;
 }
 
-export function ofSignOn({ status, detail: text }: Problem) {
+export function ofSignOn({ status, code }: Problem) {
   if (status === 503) return t('Single sign-on is not working right now. Try again later.');
-  return text.includes('login has expired') ? t('This login has expired. Start again.') : undefined;
+  return code === 'login_expired' ? t('This login has expired. Start again.') : undefined;
 }
 
 /** Leaves for the provider, and comes back to this view. */
