@@ -30,7 +30,7 @@ const docsPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; bas
 // essentials are the IDs of the operations with which the page begins: those that an app with its own users needs, in
 // the order in which it needs them.
 var essentials = []string{
-	"create-application-key",
+	"create-application-key", "log-in-application-user",
 	"renew-session", "log-out",
 	"get-user", "list-users", "update-user",
 	"follow", "unfollow", "list-followers", "list-following",
