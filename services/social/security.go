@@ -100,6 +100,7 @@ type ApplicationLogin struct {
 	DisplayName string `json:"display_name,omitempty" maxLength:"64" doc:"Used only to create the account."`
 	Device      string `json:"device,omitempty" maxLength:"64" doc:"Names the login. Defaults to the application."`
 	Code        string `json:"code,omitempty" maxLength:"64" doc:"Needed if the account has a second factor."`
+	Data        Data   `json:"data,omitempty" doc:"The profile's data. Used only to create the account."`
 }
 
 // KeyRevocation selects the application keys to revoke. Exactly one field is set.

@@ -105,6 +105,10 @@ func (s *Service) signUpFor(
 	if err := validateNew(n); err != nil {
 		return none, err
 	}
+	var err error
+	if n.Data, err = social.ParseData(in.Data); err != nil {
+		return none, err
+	}
 	n.Device = in.Device
 	n.Key = "\x00" + person.ID // no client can send this in a header
 	session, refused := s.signUp(ctx, n)
