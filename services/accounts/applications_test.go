@@ -111,6 +111,31 @@ func TestTheFirstLoginOfAnApplicationsUserCreatesTheAccountAndLaterOnesFindIt(t 
 	})
 }
 
+func TestAnApplicationsDataIsUsedOnlyToCreateTheAccount(t *testing.T) {
+	withBackend(t, func(w backend) {
+		logIn := func(data client.Data) (social.Session, error) {
+			in := client.ApplicationLogin{ExternalID: "7", Username: "zoe", Data: data}
+			return w.at(0).LogInApplicationUser(w.T.Context(), in)
+		}
+		w.Refused(422, "data")(logIn(client.Data(`{"club":"` + strings.Repeat("a", 4096) + `"}`)))
+		const first = `{"shoe":9007199254740993}`
+		w.Equal(first, testenv.Must(logIn(first)).User.Data)
+		w.Equal(first, testenv.Must(logIn(`{"shoe":2}`)).User.Data)
+	})
+}
+
+func TestASuspendedUserOfAnApplicationIsToldToAppealOnlyWithAPassword(t *testing.T) {
+	withBackend(t, func(w backend) {
+		w.session(0, "7", "zoe")
+		w.session(0, "8", "kim")
+		w.setPassword("@kim")
+		club{Simulation: w.Simulation}.suspend("@zoe")
+		club{Simulation: w.Simulation}.suspend("@kim")
+		w.Refused(403, "contact the moderators")(w.logIn(0, "7", "zoe"))
+		w.Refused(403, "POST /v1/appeals")(w.logIn(0, "8", "kim"))
+	})
+}
+
 func TestFiveFirstLoginsAtOnceAllGetOneAccount(t *testing.T) {
 	withBackend(t, func(w backend) {
 		const rounds = 12

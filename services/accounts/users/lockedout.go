@@ -60,8 +60,11 @@ func (s *Service) suspensionError(ctx context.Context, a account) error {
 	if !act.EndsAt.IsZero() {
 		state += " until " + act.EndsAt.Format(time.RFC3339)
 	}
-	refusal := social.Errorf(social.Forbidden,
-		"the account is %s: “%s”; you can appeal once with POST /v1/appeals", state, act.Reason).WithCode(code)
+	advice := "you can appeal once with POST /v1/appeals"
+	if a.application != "" && a.PHC == "" {
+		advice = "it has no password to appeal with, so contact the moderators"
+	}
+	refusal := social.Errorf(social.Forbidden, "the account is %s: “%s”; %s", state, act.Reason, advice).WithCode(code)
 	return refusal.With(social.ErrorParams{Reason: act.Reason, Until: act.EndsAt})
 }
 
