@@ -45,6 +45,7 @@ const (
 	CodeTokenExpired             = social.CodeTokenExpired
 	CodeScopeMissing             = social.CodeScopeMissing
 	CodeAppsNotAllowed           = social.CodeAppsNotAllowed
+	CodeKeyLacksAccounts         = social.CodeKeyLacksAccounts
 	CodeRoleRequired             = social.CodeRoleRequired
 	CodeMembersOnly              = social.CodeMembersOnly
 	CodeSignatureInvalid         = social.CodeSignatureInvalid
@@ -75,6 +76,7 @@ const (
 	CodeProofInvalid             = social.CodeProofInvalid
 	CodeUsernameTaken            = social.CodeUsernameTaken
 	CodeUsernameReserved         = social.CodeUsernameReserved
+	CodeExternalIDTaken          = social.CodeExternalIDTaken
 	CodeEmailInvalid             = social.CodeEmailInvalid
 	CodeEmailRefused             = social.CodeEmailRefused
 	CodeUserNotFound             = social.CodeUserNotFound

@@ -69,7 +69,8 @@ func (x *exchange) authorize(need access) error {
 	case err != nil:
 	case need == applicationOnly && !changes.IsKey(token):
 		return gateway.NewError(gateway.Unauthorized, "Authorization",
-			"must be an application key; create one with `grapevine applications create NAME --accounts`")
+			"must be an application key; create one with `grapevine applications create NAME --accounts`").
+			WithCode(social.CodeTokenInvalid)
 	case strings.HasPrefix(token, social.WorkerTokenPrefix):
 		if need != worker {
 			return gateway.NewError(gateway.Unauthorized, "Authorization", "a worker token can only lease and finish the jobs of its queue; use a login token")

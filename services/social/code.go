@@ -95,6 +95,8 @@ const (
 	CodeScopeMissing Code = "scope_missing"
 	// CodeAppsNotAllowed means that no scope lets an app do this; use the token of a login.
 	CodeAppsNotAllowed Code = "apps_not_allowed"
+	// CodeKeyLacksAccounts means that the application key was created without `accounts`; create one with it.
+	CodeKeyLacksAccounts Code = "key_lacks_accounts"
 	// CodeRoleRequired means that the account's role is too low for this.
 	CodeRoleRequired Code = "role_required"
 	// CodeMembersOnly means that the community serves this only to its members.
@@ -167,6 +169,8 @@ const (
 	CodeUsernameTaken Code = "username_taken"
 	// CodeUsernameReserved means that the username has a special meaning, or looks official.
 	CodeUsernameReserved Code = "username_reserved"
+	// CodeExternalIDTaken means that the `external_id` has the same hash as another application's; send another.
+	CodeExternalIDTaken Code = "external_id_taken"
 	// CodeEmailInvalid means that the text is not a single email address.
 	CodeEmailInvalid Code = "email_invalid"
 	// CodeEmailRefused means that the community does not accept the email address.

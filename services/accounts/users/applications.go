@@ -22,9 +22,9 @@ import (
 
 var (
 	errKeyRevoked = social.Errorf(social.Unauthenticated,
-		"the application key that made this login was revoked; log in again")
+		"the application key that made this login was revoked; log in again").WithCode(social.CodeTokenInvalid)
 	errUnknownUser = &social.Error{
-		Kind: social.NotFound, Field: "external_id",
+		Kind: social.NotFound, Code: social.CodeUserNotFound, Field: "external_id",
 		Detail: "has no account of this application; check the ID, and the application's name in the key",
 	}
 )
@@ -33,10 +33,12 @@ var (
 func personOf(key social.ApplicationKey, externalID string) (none social.ExternalIdentity, _ error) {
 	if !key.Accounts {
 		return none, social.Errorf(social.Forbidden,
-			"the key only reads the change feed; create one with `grapevine applications create NAME --accounts`")
+			"the key only reads the change feed; create one with `grapevine applications create NAME --accounts`").
+			WithCode(social.CodeKeyLacksAccounts)
 	}
 	if externalID == "" {
-		return none, social.InvalidField("external_id", "is required; send your own ID for the user")
+		return none, social.InvalidField("external_id", "is required; send your own ID for the user").
+			WithCode(social.CodeRequired)
 	}
 	// Decoders put this character in place of any malformed text, which would give different users one account.
 	if strings.ContainsRune(externalID, unicode.ReplacementChar) {
@@ -90,7 +92,10 @@ func (s *Service) accountFor(ctx context.Context, person social.ExternalIdentity
 	case a.user.ID == "":
 		return account{}, errUnknownUser
 	case a.application != person.Key.Application: // an identity is only a short hash
-		return account{}, &social.Error{Kind: social.Conflict, Field: "external_id", Detail: "is in use; send another"}
+		return account{}, &social.Error{
+			Kind: social.Conflict, Code: social.CodeExternalIDTaken, Field: "external_id",
+			Detail: "is in use; send another",
+		}
 	}
 	return a, nil
 }
