@@ -3,7 +3,10 @@ module grapevine
 go 1.26.6
 
 // Some npm packages contain Go files.
-ignore ./node/front/console/web/node_modules
+ignore (
+	./docs/example/node_modules
+	./node/front/console/web/node_modules
+)
 
 require (
 	aidanwoods.dev/go-paseto v1.6.0 // session tokens that any node verifies
