@@ -1,3 +1,0 @@
-import{Hr as e,In as t,Kn as n,V as r,Y as i,qn as a}from"./index-CEaJNMK-.js";function o(){let{query:o}=a.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return t(r,{title:e(`Share`),back:`/home`,children:t(`div`,{class:`inline-composer`,children:t(i,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>n(`/home`,{replace:!0})},s)})})}export{o as Share};
