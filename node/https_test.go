@@ -27,12 +27,12 @@ func awaitingCertificate(t *testing.T) config.Config {
 	return cfg
 }
 
-// acmeExposition returns the metrics that only a node with --acme has.
+// acmeExposition returns the metrics that only a node with --acme has, and its finding that it lacks a certificate.
 func acmeExposition(t *testing.T) (text string) {
 	t.Helper()
 	web := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	for line := range strings.Lines(metricsOf(t, web, realnode.Start(t, awaitingCertificate(t)).URL)) {
-		if strings.Contains(line, "grapevine_acme_") {
+		if strings.Contains(line, "grapevine_acme_") || strings.Contains(line, "grapevine_findings") {
 			text += line
 		}
 	}

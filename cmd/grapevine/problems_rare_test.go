@@ -338,8 +338,8 @@ func rareProblems() []problem {
 			s.Net.Resume("node-c")
 			s.Settle()
 		}, func(s *simulatedSite, a advice) {
-			a.has("secret rotate").run("forget")
-			useNewSecret(s)
+			a.has("if it is yours, run `grapevine secret rotate")
+			beginRotation(s)
 		}},
 		{"cannot save the cluster's secrets", 2, func(s *simulatedSite) {
 			restartSaving(s, rotation.Config{Save: func([]byte) error { return unless(&cannotSave) }})

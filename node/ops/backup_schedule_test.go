@@ -175,7 +175,7 @@ func TestStatusReportsMissingBackup(t *testing.T) {
 		v.Expect("at first", "node-a")
 		broken.Store(true)
 		time.Sleep(simcluster.BackupEvery + simcluster.BackupEvery/2)
-		if found := complaints(s); len(found) > 0 {
+		if found := complaints(s); len(found) != 1 || !strings.HasSuffix(found[0], "the backup target keeps failing") {
 			t.Errorf("after one and a half intervals, status says %q", found)
 		}
 		time.Sleep(simcluster.BackupEvery)
