@@ -54,7 +54,7 @@ func (n *Node) startSearch(
 		PartitionOf: n.partitionOf,
 		Owns:        n.owns,
 		Serves:      n.serves,
-		Logger:      n.log, Metrics: n.metrics,
+		Logger:      n.log, Metrics: n.metrics, Outcome: n.watchReader("watch_search_index"),
 	})
 	n.deps.Transport.Handle(protoSearch, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return indexer.Answer(ctx, request)
@@ -118,7 +118,7 @@ func (n *Node) startTrends(postService *posts.Service) (*trends.Service, *trends
 		},
 		PartitionOf: n.partitionOf,
 		Serves:      n.serves,
-		Now:         n.deps.Now, Logger: n.log, Metrics: n.metrics,
+		Now:         n.deps.Now, Logger: n.log, Metrics: n.metrics, Outcome: n.watchReader("watch_trends"),
 	})
 	n.deps.Transport.Handle(protoTrends, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return counter.Answer(ctx, request)

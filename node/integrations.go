@@ -89,7 +89,7 @@ func (n *Node) startDelivery(c communityParts, hooks *webhooks.Service) {
 	dispatcher := delivery.New(delivery.Config{
 		Log: n.store, Rows: n.store, Index: n.store.ScanIndexHere, Generation: n.store.Generation,
 		Partitions: n.partitions, Leads: n.leads, PartitionOf: n.partitionOf,
-		Now: n.deps.Now, Logger: n.log, Metrics: n.metrics,
+		Now: n.deps.Now, Logger: n.log, Metrics: n.metrics, Outcome: n.watchReader("watch_delivery"),
 	}, append(c.federation.Kinds(),
 		hooks.Kind(c.poster, n.log, n.metrics),
 		n.jobs.Deliveries(c.broker, pushes),

@@ -130,7 +130,7 @@ func (n *Node) startJobs() *jobs.Broker {
 		Queues: func(wanted []store.Partition, after string, limit int) ([]store.Entry, error) {
 			return n.store.ScanIndexHere(store.IndexRange{Family: schema.FamilyQueue, After: after, Limit: limit}, wanted)
 		},
-		Now: n.deps.Now, Logger: n.log, Metrics: n.metrics,
+		Now: n.deps.Now, Logger: n.log, Metrics: n.metrics, Outcome: n.watchReader("watch_job_broker"),
 	})
 	n.deps.Transport.Handle(protoJobs, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		select {
@@ -185,6 +185,7 @@ func (n *Node) startFiles(purges *media.Purges) *files.Service {
 		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld,
 		Owners:  n.ownerCount,
 		Changed: n.blocks.Changed, Purged: n.blocks.Purged, Now: n.deps.Now, Logger: n.log,
+		Outcome: n.watchReader("watch_file_cleanup"),
 	})
 	n.schedule(collector.Task())
 	for name, run := range map[string]func(context.Context){

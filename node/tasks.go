@@ -4,6 +4,7 @@ import (
 	"os"
 
 	"grapevine/node/atomicfile"
+	"grapevine/services/platform/logtail"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
@@ -27,6 +28,13 @@ func (n *Node) newRunner() *tasks.Runner {
 
 // Tasks returns the runner of the node's periodic tasks.
 func (n *Node) Tasks() *tasks.Runner { return n.tasks }
+
+// watchReader schedules a task that fails while a reader of the change log does.
+func (n *Node) watchReader(name string) *logtail.Outcome {
+	outcome, task := logtail.NewOutcome(name)
+	n.schedule(task)
+	return outcome
+}
 
 // taskHost implements tasks.Host.
 type taskHost struct {

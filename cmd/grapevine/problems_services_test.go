@@ -21,6 +21,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/services/discovery/search/text"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/tasks"
@@ -228,7 +229,21 @@ func restartAsAdvised(s *simulatedSite, a advice) {
 	s.restartAll()
 }
 
+// unwritableIndex is a search index that can be made to refuse all changes.
+type unwritableIndex struct {
+	text.Memory
+	isFull atomic.Bool
+}
+
+func (x *unwritableIndex) Apply(b text.Batch) error {
+	if x.isFull.Load() {
+		return errors.New("no inodes are left")
+	}
+	return x.Memory.Apply(b)
+}
+
 func serviceProblems() []problem {
+	index := new(unwritableIndex)
 	var unknown schema.Timer
 	pushes := new(pushService)
 	return []problem{
@@ -242,6 +257,18 @@ func serviceProblems() []problem {
 			}
 			removal := store.Mutation{Key: unknown.Key(), Op: store.Remove}
 			s.Succeeds(s.Nodes[0].Store().Write(s.T.Context(), store.Write{Mutations: []store.Mutation{removal}}))
+		}},
+		{"the task watch_search_index keeps failing", 1, func(s *simulatedSite) {
+			s.restartWith(0, func(_ *config.Config, deps *node.Deps) { deps.Index = index })
+			ada := s.SignUp(0, "ada")
+			index.isFull.Store(true)
+			s.Post(0, ada, "hello")
+		}, func(s *simulatedSite, a advice) {
+			a.has("`grapevine tasks")
+			if out, _ := s.try("tasks"); !strings.Contains(out, "no inodes are left") {
+				s.T.Errorf("tasks does not name the cause:\n%s", out)
+			}
+			index.isFull.Store(false)
 		}},
 		{"is overdue", 1, func(s *simulatedSite) {
 			s.Nodes[0].Tasks().Start(tasks.Task{

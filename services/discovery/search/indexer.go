@@ -41,6 +41,8 @@ type IndexerConfig struct {
 	Pace    func(ctx context.Context, began time.Time)
 	Logger  *slog.Logger          // nil means none
 	Metrics prometheus.Registerer // nil means none
+	// Outcome, if not nil, shows whether following the log works.
+	Outcome *logtail.Outcome
 }
 
 // Indexer maintains this node's index of the partitions that it serves.
@@ -100,7 +102,7 @@ func NewIndexer(cfg IndexerConfig) *Indexer {
 	x.taken.Store(notStarted)
 	measureIndex(cfg.Metrics, x.lag, x.documents)
 	x.log = logtail.New(logtail.Config{
-		Log: cfg.Log, Consumer: consumer, Name: "the search index", Logger: cfg.Logger,
+		Log: cfg.Log, Consumer: consumer, Name: "the search index", Logger: cfg.Logger, Outcome: cfg.Outcome,
 		Ready:    func(context.Context) error { return x.checkDamage(x.ready()) },
 		Take:     func(ctx context.Context, cs []store.Change) error { return x.checkDamage(x.handleChanges(ctx, cs)) },
 		Periodic: func(ctx context.Context) error { return x.checkDamage(x.maintain(ctx)) },

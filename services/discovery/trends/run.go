@@ -23,7 +23,7 @@ const (
 // partitions.
 func (c *Counter) Run(ctx context.Context) {
 	logtail.New(logtail.Config{
-		Log: c.cfg.Log, Consumer: consumer, Name: "trend counting", Logger: c.cfg.Logger,
+		Log: c.cfg.Log, Consumer: consumer, Name: "trend counting", Logger: c.cfg.Logger, Outcome: c.cfg.Outcome,
 		Chunk: readChunk, Take: c.handleChanges, Periodic: c.maintain, Gather: pause, Idle: idleFactor,
 	}).Run(ctx)
 }

@@ -38,6 +38,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/logtail"
 	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -79,6 +80,8 @@ type CounterConfig struct {
 	MaxPosts int
 	Logger   *slog.Logger          // nil means none
 	Metrics  prometheus.Registerer // nil means none
+	// Outcome, if not nil, shows whether following the log works.
+	Outcome *logtail.Outcome
 }
 
 // Counter counts the trends of the partitions that this node serves, in memory. It counts rows in

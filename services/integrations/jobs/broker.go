@@ -36,6 +36,8 @@ type BrokerConfig struct {
 	Now     func() time.Time      // nil means time.Now
 	Logger  *slog.Logger          // nil means none
 	Metrics prometheus.Registerer // nil means none
+	// Outcome, if not nil, shows whether following the log works.
+	Outcome *logtail.Outcome
 }
 
 const (
@@ -88,7 +90,7 @@ func NewBroker(cfg BrokerConfig) *Broker {
 	}
 	b.metrics = newMetrics(cfg.Metrics, b)
 	b.log = logtail.New(logtail.Config{
-		Log: cfg.Log, Consumer: consumer, Name: "the job broker", Logger: cfg.Logger,
+		Log: cfg.Log, Consumer: consumer, Name: "the job broker", Logger: cfg.Logger, Outcome: cfg.Outcome,
 		Families: []store.Family{schema.FamilyJobPlace, schema.FamilySchedule, schema.FamilyQueue},
 		Chunk:    readChunk, Take: b.follow, Periodic: b.syncLeadership, Due: b.due, Wake: b.wakeups,
 	})

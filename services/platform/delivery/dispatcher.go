@@ -40,6 +40,8 @@ type Config struct {
 	Now     func() time.Time
 	Logger  *slog.Logger
 	Metrics prometheus.Registerer
+	// Outcome, if not nil, shows whether following the log works.
+	Outcome *logtail.Outcome
 }
 
 // Dispatcher attempts the due deliveries of the partitions that this node leads.
@@ -68,7 +70,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 		families = append(families, s.Family, s.Parent)
 	}
 	logtail.New(logtail.Config{
-		Log: d.cfg.Log, Consumer: consumer, Name: "outbound delivery", Logger: d.cfg.Logger,
+		Log: d.cfg.Log, Consumer: consumer, Name: "outbound delivery", Logger: d.cfg.Logger, Outcome: d.cfg.Outcome,
 		Families: families, Chunk: readChunk, Take: d.follow, Periodic: d.syncLeadership, Due: d.startDue, Wake: d.ended,
 	}).Run(ctx)
 }

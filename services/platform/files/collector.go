@@ -39,6 +39,8 @@ type CollectorConfig struct {
 	Purged func() map[store.BlockID]bool
 	Now    func() time.Time // nil means time.Now
 	Logger *slog.Logger     // nil means none
+	// Outcome, if not nil, shows whether following the log works.
+	Outcome *logtail.Outcome
 }
 
 // Collector notifies a node's block store of changes in which blocks are used, and removes
@@ -63,7 +65,7 @@ func NewCollector(cfg CollectorConfig) *Collector {
 // Run follows the uses of blocks until ctx ends.
 func (k *Collector) Run(ctx context.Context) {
 	logtail.New(logtail.Config{
-		Log: k.cfg.Log, Consumer: consumer, Name: "file cleanup", Logger: k.cfg.Logger,
+		Log: k.cfg.Log, Consumer: consumer, Name: "file cleanup", Logger: k.cfg.Logger, Outcome: k.cfg.Outcome,
 		Families: []store.Family{schema.FamilyBlockUse},
 		Chunk:    readChunk, Take: k.process,
 		Periodic: k.removePurged,

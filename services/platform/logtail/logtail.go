@@ -16,6 +16,7 @@ package logtail
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -63,14 +64,17 @@ type Config struct {
 	// Interval. It leaves resources for client requests. 0 means no pause.
 	Idle   int
 	Logger *slog.Logger // nil means none
+	// Outcome, if not nil, gets the result of each round.
+	Outcome *Outcome
 }
 
 // Reader follows a change log.
 type Reader struct {
-	cfg   Config
-	begun bool
-	after uint64 // the last change that Take has processed
-	saved uint64 // the cursor on disk
+	cfg     Config
+	begun   bool
+	after   uint64 // the last change that Take has processed
+	saved   uint64 // the cursor on disk
+	failure error  // the last of this round
 }
 
 // New returns a Reader, which does nothing before Run.
@@ -92,6 +96,7 @@ func (r *Reader) Run(ctx context.Context) {
 	lastInterval := time.Time{}
 	for ctx.Err() == nil {
 		began := time.Now()
+		r.failure = nil
 		more, ok := false, r.try(ctx, "begin", r.begin) && r.try(ctx, "initialize", r.cfg.Ready)
 		if ok {
 			ok = r.try(ctx, "follow the change log", func(ctx context.Context) (err error) {
@@ -103,6 +108,7 @@ func (r *Reader) Run(ctx context.Context) {
 				lastInterval = intervalStart()
 			}
 		}
+		r.cfg.Outcome.record(r.failure)
 		sleep(ctx, min(time.Duration(r.cfg.Idle)*time.Since(began), Interval))
 		r.waitForWork(ctx, appended, more, ok)
 	}
@@ -194,6 +200,7 @@ func (r *Reader) try(ctx context.Context, what string, step func(context.Context
 	err := step(ctx)
 	if err != nil && ctx.Err() == nil {
 		r.cfg.Logger.Warn(r.cfg.Name+" cannot "+what, "error", err)
+		r.failure = fmt.Errorf("%s cannot %s: %w", r.cfg.Name, what, err)
 	}
 	return err == nil
 }
