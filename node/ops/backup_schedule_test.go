@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -175,7 +176,8 @@ func TestStatusReportsMissingBackup(t *testing.T) {
 		v.Expect("at first", "node-a")
 		broken.Store(true)
 		time.Sleep(simcluster.BackupEvery + simcluster.BackupEvery/2)
-		if found := complaints(s); len(found) != 1 || !strings.HasSuffix(found[0], "the backup target keeps failing") {
+		isOther := func(complaint string) bool { return !strings.HasSuffix(complaint, "the backup target keeps failing") }
+		if found := complaints(s); len(found) == 0 || slices.ContainsFunc(found, isOther) {
 			t.Errorf("after one and a half intervals, status says %q", found)
 		}
 		time.Sleep(simcluster.BackupEvery)

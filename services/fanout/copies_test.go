@@ -107,8 +107,11 @@ var notImported = map[store.Family][]uint8{
 	},
 	schema.FamilyFollowing: {schema.FieldSince}, // the import follows anew
 	schema.FamilyLiked:     {schema.FieldSince, schema.FieldFederates},
-	schema.FamilyJob:       {schema.FieldResult, schema.FieldJobErrors, schema.FieldJobProgress, schema.FieldJobOrigin, schema.FieldAuthorized}, // the job is new
-	schema.FamilyJobPlace:  {schema.FieldUntil},
+	schema.FamilyJob: { // the job is new
+		schema.FieldResult, schema.FieldJobErrors, schema.FieldJobErrorCode, schema.FieldJobProgress,
+		schema.FieldJobOrigin, schema.FieldAuthorized,
+	},
+	schema.FamilyJobPlace: {schema.FieldUntil},
 	// These hold later changes. A copy is created with their result.
 	schema.FamilyList:          {schema.FieldTitle},
 	schema.FamilyContentFilter: {schema.FieldFilterTitle, schema.FieldFilterContexts, schema.FieldFilterAction, schema.FieldFilterExpiry},

@@ -29,7 +29,9 @@ var specification = map[string][]check{
 const long = "long"
 
 var profiles = []check{
-	patch{send: each{`PATCH /v1/users/$me`}, fields: changes{`{"fields":[{"name":"a","value":"b"}]}`: ""}},
+	patch{send: each{`PATCH /v1/users/$me`}, fields: changes{
+		`{"fields":[{"name":"a","value":"b"}]}`: "", `{"data":{"club":"a"}}`: "",
+	}},
 	patch{send: each{`PATCH /v1/users/$me/posting-defaults`}, fields: changes{`{"language":"de"}`: "", `{"quote_policy":"nobody"}`: "", `{"reply_policy":"mentioned"}`: ""}},
 	patch{
 		send: each{`PATCH /api/v1/accounts/update_credentials`, `PUT|PATCH /api/v1/profile`}, read: `GET /api/v1/accounts/verify_credentials`,
@@ -177,8 +179,10 @@ var posts = []check{
 	repeat{send: each{`POST /v1/posts {"text":"hello"}`, `POST /api/v1/statuses {"status":"hello"}`}, read: `GET /v1/users/$me/posts`, shows: one},
 	repeat{send: each{`DELETE /v1/posts/$post`, `DELETE /api/v1/statuses/$post`}, read: `GET /v1/posts/$post`, shows: gone},
 	patch{
-		send:   each{`PATCH /v1/posts/$post`},
-		fields: changes{`{"language":"de"}`: "", `{"media":["$upload"]}`: `{"media":[{"id":"$upload"}]}`},
+		send: each{`PATCH /v1/posts/$post`},
+		fields: changes{
+			`{"language":"de"}`: "", `{"media":["$upload"]}`: `{"media":[{"id":"$upload"}]}`, `{"data":{"km":5}}`: "",
+		},
 		except: map[string]string{"poll": "has its own case", "remove_poll": "has its own case"},
 	},
 	merge{read: `GET /v1/posts/$post`, changes: changes{
