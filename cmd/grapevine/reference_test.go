@@ -28,7 +28,7 @@ func TestTheReferencePagesAreCurrent(t *testing.T) {
 	for name, write := range map[string]func(*testing.T, *markdown){
 		"Settings": writeSettings, "Commands": writeCommands, "Limits": writeLimits, "Metrics": writeMetrics,
 		"Findings": writeFindings,
-		"Errors": writeErrors,
+		"Errors":   writeErrors,
 	} {
 		t.Run(name, func(t *testing.T) {
 			var page markdown
