@@ -1,6 +1,7 @@
 package accounts_test
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
@@ -17,6 +18,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
@@ -292,6 +294,47 @@ func TestRevokingAKeyEndsItsLoginsOnEveryNode(t *testing.T) {
 		again := newBackend(w.Simulation, "runners").session(0, "7", "x")
 		w.Equal(made.User.ID, again.User.ID)
 		w.everywhere(200, again.Token)
+	})
+}
+
+func TestTheLoginsOfAKeyEndWhenARotationReplacesIt(t *testing.T) {
+	for replaced, want := range map[string]int{"push-key": 200, "api-keys": 401} {
+		t.Run(replaced, func(t *testing.T) {
+			withBackend(t, func(w backend) {
+				ctx, zoe, next := w.T.Context(), w.session(0, "7", "zoe"), secrets.Secret{9, 9}
+				w.everywhere(200, zoe.Token)
+				rotation := client.NewSecret{Secret: hex.EncodeToString(next[:]), Replace: []string{replaced}}
+				w.Succeeds(w.Operator().RotateSecret(ctx, rotation))
+				operator := w.holding(next.OperatorToken(), 0)
+				for testenv.Must(operator.Secret(ctx)).Rotation != nil {
+					time.Sleep(time.Second)
+				}
+				w.Settle()
+				w.everywhere(want, zoe.Token)
+				w.Equal(fmt.Sprint(want == 401), testenv.Must(operator.ApplicationKeys(ctx)).Items[0].Revoked)
+			})
+		})
+	}
+}
+
+func TestAMistypedNameMakesNoOtherApplication(t *testing.T) {
+	withBackend(t, func(w backend) {
+		for name, says := range map[string]string{"runners ": "white space", "Runners": "only in case"} {
+			wanted := client.NewApplicationKey{Application: name, Accounts: true}
+			w.Refused(422, says)(w.Operator().CreateApplicationKey(w.T.Context(), wanted))
+		}
+	})
+}
+
+func TestAProfileThatIsTooLongKeepsOnlyANewUserOut(t *testing.T) {
+	withBackend(t, func(w backend) {
+		long := strings.Repeat("a", 500)
+		login := client.ApplicationLogin{ExternalID: "7", Username: "zoe", DisplayName: long}
+		w.Refused(422, "64 characters")(w.at(0).LogInApplicationUser(w.T.Context(), login))
+		w.Refused(422, "")(w.logIn(0, "7", long))
+		w.session(0, "7", "zoe")
+		login.Username = long
+		w.Succeeds(w.at(1).LogInApplicationUser(w.T.Context(), login))
 	})
 }
 

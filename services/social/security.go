@@ -73,7 +73,8 @@ type ApplicationKey struct {
 	Accounts    bool       `json:"accounts,omitempty" doc:"Whether it can log the application's own users in."`
 	CreatedAt   *time.Time `json:"created_at,omitempty" doc:"Missing for keys of earlier releases."`
 	ExpiresAt   time.Time  `json:"expires_at"`
-	Revoked     bool       `json:"revoked"`
+	Revoked     bool       `json:"revoked" doc:"Whether it was revoked, or the secret that signed it was replaced."`
+	SecretID    string     `json:"secret_id,omitempty" doc:"The ID of the secret that signed it, if that is known."`
 	Key         string     `json:"key,omitempty" doc:"The key itself. It is shown only when it is created."`
 }
 
@@ -96,8 +97,8 @@ type ApplicationUser struct {
 // ApplicationLogin is the input with which an application logs one of its users in.
 type ApplicationLogin struct {
 	ExternalID  string `json:"external_id" minLength:"1" maxLength:"255" doc:"Your ID for the user, compared exactly."`
-	Username    string `json:"username" minLength:"1" maxLength:"32" doc:"Used only to create the account."`
-	DisplayName string `json:"display_name,omitempty" maxLength:"64" doc:"Used only to create the account."`
+	Username    string `json:"username" minLength:"1" doc:"Used only to create the account. Up to 32 characters."`
+	DisplayName string `json:"display_name,omitempty" doc:"Used only to create the account. Up to 64 characters."`
 	Device      string `json:"device,omitempty" maxLength:"64" doc:"Names the login. Defaults to the application."`
 	Code        string `json:"code,omitempty" maxLength:"64" doc:"Needed if the account has a second factor."`
 	Data        Data   `json:"data,omitempty" doc:"The profile's data. Used only to create the account."`

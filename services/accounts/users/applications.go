@@ -11,6 +11,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -196,10 +197,18 @@ func (s *Service) eachAccountFor(
 	return nil
 }
 
-// isKeyRevoked reports whether the application key of a login was revoked. Other logins have nil.
+// isKeyRevoked reports whether the application key of a login was revoked, or has ended with the secret that signed it.
+// Other logins have nil.
 func (s *Service) isKeyRevoked(ctx context.Context, key *social.ApplicationKey) (bool, error) {
 	if key == nil {
 		return false, nil
+	}
+	switch set := s.secrets.Load(); {
+	case set.Keeps(key.SecretID, secrets.APIKeys):
+	case set.Incomplete:
+		return false, fmt.Errorf("check the key of %s: the node has not joined: %w", key.Application, store.ErrUnavailable)
+	default:
+		return true, nil
 	}
 	copies := schema.KeyRevocations(*key)
 	for i, revocation := range copies {

@@ -27,7 +27,7 @@ const (
 	maxToken  = 2048 // bytes; ours have about 250, 500 with an application key, and up to 1,500 with scopes
 	// identityBytes estimates the memory of a decrypted token, besides its scopes and its application key.
 	identityBytes = 312
-	keyBytes      = 200
+	keyBytes      = 240
 )
 
 // Implicit assertions bind tokens to their use without being part of them. Tokens of apps have their

@@ -26,12 +26,14 @@ type Applications struct {
 	Now     func() time.Time
 }
 
+const howToCreate = "`grapevine applications create NAME`, and add --accounts if it is to log users in"
+
 var (
 	errNoKey = social.Errorf(social.Unauthenticated,
-		"not the operator token or a valid application key; create a key with `grapevine applications create NAME`").
+		"not a valid application key, and not the operator token where that is accepted; create a key with "+howToCreate).
 		WithCode(social.CodeTokenInvalid)
 	errKeyRevoked = social.Errorf(social.Unauthenticated,
-		"the key was revoked or has expired; create a new one with `grapevine applications create NAME`").
+		"the key was revoked or has expired; create a new one with "+howToCreate).
 		WithCode(social.CodeTokenInvalid)
 )
 
@@ -90,15 +92,35 @@ func (a *Applications) Check(ctx context.Context, k Key) error {
 func (a *Applications) Create(ctx context.Context, n social.NewApplicationKey) (social.ApplicationKey, error) {
 	now := a.Now().Truncate(time.Millisecond)
 	k := Key{Application: n.Application, Public: n.PublicOnly, Issued: now, Until: now.AddDate(0, 0, n.Days).Truncate(time.Second)}
-	k.Accounts = n.Accounts
-	text, err := NewKeys(a.Secrets.Load().Current().Key(KeyPurpose)).Encode(k)
+	k.Accounts, k.secret = n.Accounts, a.Secrets.Load().Current()
+	text, err := NewKeys(k.secret.Key(KeyPurpose)).Encode(k)
 	if err != nil {
 		return social.ApplicationKey{}, social.InvalidField("application", "must be a name of 1 to %d bytes", maxApplication)
+	}
+	if n.Accounts {
+		if err := a.checkName(ctx, n.Application); err != nil {
+			return social.ApplicationKey{}, err
+		}
 	}
 	d := k.Describe()
 	err = a.record(ctx, d)
 	d.Key = text
 	return d, err
+}
+
+// checkName refuses a name that is probably mistyped. Its key would find none of the application's accounts.
+func (a *Applications) checkName(ctx context.Context, name string) error {
+	if name != strings.TrimSpace(name) {
+		return social.InvalidField("application", "must not begin or end with white space")
+	}
+	known, err := a.known(ctx)
+	for _, k := range known {
+		if k.Accounts && k.Application != name && strings.EqualFold(k.Application, name) {
+			return social.InvalidField("application",
+				"differs from %q only in case; use that name to reach its accounts, or else a distinct one", k.Application)
+		}
+	}
+	return err
 }
 
 // record adds a key to the list, and removes the rows of expired keys.
@@ -171,12 +193,25 @@ func (a *Applications) List(ctx context.Context) ([]social.ApplicationKey, error
 		return nil, fmt.Errorf("read key revocations: %w", err)
 	}
 	for i := range all {
-		all[i].Revoked = schema.IsKeyRevoked(all[i], rows[2*i:])
+		all[i].Revoked = schema.IsKeyRevoked(all[i], rows[2*i:]) || a.isReplaced(all[i])
 	}
 	slices.SortFunc(all, func(x, y social.ApplicationKey) int {
 		return cmp.Or(strings.Compare(x.Application, y.Application), x.ExpiresAt.Compare(y.ExpiresAt), strings.Compare(x.ID, y.ID))
 	})
 	return all, nil
+}
+
+// isReplaced reports whether a key has ended with the secret that signed it.
+func (a *Applications) isReplaced(d social.ApplicationKey) bool {
+	set := a.Secrets.Load()
+	if d.SecretID != "" {
+		return !set.Incomplete && !set.Keeps(d.SecretID, secrets.APIKeys)
+	}
+	var created time.Time // an earlier release has listed it
+	if d.CreatedAt != nil {
+		created = *d.CreatedAt
+	}
+	return created.Before(set.Oldest(secrets.APIKeys).Since)
 }
 
 // Revoke revokes keys and returns the known ones among them. When it returns, all reachable owners

@@ -52,6 +52,9 @@ func (k Key) Describe() social.ApplicationKey {
 	d := social.ApplicationKey{
 		ID: k.ID(), Application: k.Application, PublicOnly: k.Public, Accounts: k.Accounts, ExpiresAt: k.Until.UTC(),
 	}
+	if k.secret != (secrets.Secret{}) {
+		d.SecretID = k.secret.ID()
+	}
 	if !k.Issued.IsZero() {
 		d.CreatedAt = new(k.Issued.UTC())
 	}

@@ -55,6 +55,11 @@ func (s *Set) Accepts(secret Secret) bool {
 // been stolen, so a token that they signed is valid only if a row shows that the cluster issued it.
 func (s *Set) Kept(g Group) []Secret { return s.from(s.first(g)) }
 
+// Keeps reports whether the secret with an ID is one of Kept.
+func (s *Set) Keeps(id string, g Group) bool {
+	return slices.ContainsFunc(s.Kept(g), func(secret Secret) bool { return secret.ID() == id })
+}
+
 // All returns every secret, the current one first. They are for decrypting.
 func (s *Set) All() []Secret { return s.from(0) }
 
