@@ -35,6 +35,8 @@ func CodeGroups() []CodeGroup {
 			{"too_short", "`field` has fewer than `params.limit` characters."},
 			{"too_long", "`field` has more than `params.limit` characters."},
 			{"too_many_items", "The list in `field` has more than `params.limit` items."},
+			{"data_too_large", "`data` has more than `params.limit` bytes as compact JSON."},
+			{"data_too_deep", "`data` has more than `params.limit` levels of objects and arrays."},
 			{"not_in_future", "The time in `field` has already passed."},
 			{"invalid_cursor", "The cursor or event ID is not one of this list; start again without it."},
 			{"invalid_session_header", "`Grapevine-Session` is malformed; send the request without it."},

@@ -33,6 +33,8 @@ const (
 	CodeTooShort                 = social.CodeTooShort
 	CodeTooLong                  = social.CodeTooLong
 	CodeTooManyItems             = social.CodeTooManyItems
+	CodeDataTooLarge             = social.CodeDataTooLarge
+	CodeDataTooDeep              = social.CodeDataTooDeep
 	CodeNotInFuture              = social.CodeNotInFuture
 	CodeInvalidCursor            = social.CodeInvalidCursor
 	CodeInvalidSessionHeader     = social.CodeInvalidSessionHeader

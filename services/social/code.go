@@ -66,6 +66,10 @@ const (
 	CodeTooLong Code = "too_long"
 	// CodeTooManyItems means that the list in `field` has more than `params.limit` items.
 	CodeTooManyItems Code = "too_many_items"
+	// CodeDataTooLarge means that `data` has more than `params.limit` bytes as compact JSON.
+	CodeDataTooLarge Code = "data_too_large"
+	// CodeDataTooDeep means that `data` has more than `params.limit` levels of objects and arrays.
+	CodeDataTooDeep Code = "data_too_deep"
 	// CodeNotInFuture means that the time in `field` has already passed.
 	CodeNotInFuture Code = "not_in_future"
 	// CodeInvalidCursor means that the cursor or event ID is not one of this list; start again without it.

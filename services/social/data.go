@@ -58,7 +58,8 @@ func ParseData(d Data) (Data, error) {
 	case d[0] != '{':
 		return "", InvalidField("data", "must be a JSON object")
 	case len(d) > MaxDataBytes:
-		return "", InvalidField("data", "must have at most %d bytes as compact JSON, has %d", MaxDataBytes, len(d))
+		return "", InvalidField("data", "must have at most %d bytes as compact JSON, has %d", MaxDataBytes, len(d)).
+			WithCode(CodeDataTooLarge).WithLimit(MaxDataBytes)
 	case d == emptyObject:
 		return "", nil
 	}
@@ -80,7 +81,8 @@ func (d Data) checkValues() error {
 		case err != nil:
 			return InvalidField("data", "must be valid JSON")
 		case in.StackDepth() > MaxDataDepth:
-			return InvalidField("data", "must have at most %d levels of objects and arrays", MaxDataDepth)
+			return InvalidField("data", "must have at most %d levels of objects and arrays", MaxDataDepth).
+				WithCode(CodeDataTooDeep).WithLimit(MaxDataDepth)
 		case token.Kind() == '"' && strings.ContainsRune(token.String(), 0):
 			return InvalidField("data", `must not contain \u0000`)
 		case token.Kind() == '0' && !isPortableNumber(token.String()):

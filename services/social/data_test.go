@@ -58,6 +58,19 @@ func TestInvalidDataIsRejectedWithItsFieldAndTheReason(t *testing.T) {
 	}
 }
 
+func TestDataBeyondALimitIsRejectedWithItsOwnCode(t *testing.T) {
+	t.Parallel()
+	for in, want := range map[social.Data]social.Error{
+		dataOfDepth(9):        {Code: social.CodeDataTooDeep, Params: social.ErrorParams{Limit: 8}},
+		dataOfSize(4097, "x"): {Code: social.CodeDataTooLarge, Params: social.ErrorParams{Limit: 4096}},
+	} {
+		_, err := social.ParseData(in)
+		if e, ok := errors.AsType[*social.Error](err); !ok || e.Code != want.Code || e.Params != want.Params {
+			t.Errorf("%.80s: got %#v, want %s", in, err, want.Code)
+		}
+	}
+}
+
 func TestDataIsTheSameAfterEitherEncoder(t *testing.T) {
 	t.Parallel()
 	const data = `{"id":9007199254740993,"km":5.20,"note":"<é&>"}`

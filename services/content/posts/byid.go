@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/social"
@@ -19,6 +20,7 @@ func (s *Service) ByID(ctx context.Context, viewer social.Identity, ids []string
 	}
 	var asked []string
 	for _, id := range ids {
+		id = strings.TrimSpace(id) // as after a comma
 		if _, isValid := social.SlotOf(id); isValid && !slices.Contains(asked, id) {
 			asked = append(asked, id)
 		}
