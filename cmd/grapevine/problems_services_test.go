@@ -110,7 +110,7 @@ func TestAMailServerThatRefusesEverythingIsReportedInEveryViewUntilItWorks(t *te
 		t.Run(step, func(t *testing.T) {
 			withMailServer(t, func(s *simulatedSite, server *mailServer) {
 				server.refuse(step, "554 5.7.1 <ada@example.net>: you are listed")
-				s.mailTo("ada@example.net", "ada@example.net", "ada@example.net")
+				s.mailTo("ada@example.net", "ada@example.net", "ada@example.com")
 				time.Sleep(35 * time.Second)
 				s.solveStatus("the mail server does not accept", func(s *simulatedSite, a advice) {
 					for _, command := range []string{"status", "doctor", "tasks"} {
@@ -136,22 +136,48 @@ func TestAMailServerThatRefusesEverythingIsReportedInEveryViewUntilItWorks(t *te
 	}
 }
 
+func TestAMailServerThatAcceptsOnlyItsOwnDomainIsReported(t *testing.T) {
+	withMailServer(t, func(s *simulatedSite, server *mailServer) {
+		server.refuse("RCPT TO:<ada", "554 5.7.1 Relay access denied")
+		s.mailTo("ada@a.example", "ada@b.example", "ada@c.example")
+		time.Sleep(35 * time.Second)
+		s.Equal("1", s.findings("mail_failing"))
+	})
+}
+
 func TestBadAddressesOfAMemberRaiseNoFinding(t *testing.T) {
-	for reply, addresses := range map[string][]string{
-		"550 5.1.1 no such user":     {"a@bad.example", "b@bad.example", "c@bad.example"},
-		"450 domain not found":       {"a@bad.example", "b@bad.example", "c@bad.example"},
-		"554 5.7.1 not to this user": {"a@bad.example", "a@bad.example", "a@bad.example"},
+	several := []string{"bad@a.example", "bad@b.example", "bad@c.example"}
+	for _, c := range []struct {
+		step, reply string
+		addresses   []string
+	}{
+		{"RCPT TO:<bad", "550 5.1.1 no such user", several},
+		{"RCPT TO:<bad", "450 domain not found", several},
+		{"RCPT TO:<bad", "554 5.7.1 <bad@relay.example>: Recipient address rejected: Access denied", several},
+		{endOfData, "552 5.2.2 the mailbox is full", several},
+		{endOfData, "554 this user does not have an account", slices.Repeat(several[:1], 3)},
 	} {
-		t.Run(reply, func(t *testing.T) {
+		t.Run(c.reply, func(t *testing.T) {
 			withMailServer(t, func(s *simulatedSite, server *mailServer) {
-				server.refuse("RCPT TO:<bad", reply)
-				for _, address := range addresses {
-					s.mailTo("bad." + address)
-				}
+				server.refuse(c.step, c.reply)
+				s.mailTo(c.addresses...)
 				s.staysHealthy()
 			})
 		})
 	}
+}
+
+func TestStatusStillNamesACauseWhileANodeIsDown(t *testing.T) {
+	withMailServer(t, func(s *simulatedSite, server *mailServer) {
+		s.Crash(4)
+		server.refuse(greeting, "554 you are listed")
+		time.Sleep(time.Minute)
+		s.mailTo("ada@example.net")
+		time.Sleep(time.Minute)
+		if out, _ := s.try("status"); !strings.Contains(out, "you are listed") || !strings.Contains(out, "can wait") {
+			t.Errorf("status lacks the cause or the advice:\n%s", out)
+		}
+	})
 }
 
 func TestAProviderThatRefusesTheSecretIsReportedOnEveryNodeUntilThatIsCorrected(t *testing.T) {

@@ -31,28 +31,33 @@ func (s *Service) send(ctx context.Context, through *server, id, to, subject, bo
 	case err == nil:
 		s.watch.Succeeded()
 	case errors.Is(err, errAddress) || through == unusable: // the settings have a finding of their own
-	case !hasAnswered || refusal.Reason == gomail.ErrSMTPMailFrom:
+	case !hasAnswered || canBeProbed(refusal):
 		s.watch.Suspect()
-	case blamesAddress(refusal.Reason == gomail.ErrSMTPRcptTo, refusal.ErrorCode(), refusal.Error()):
-	case refusal.Reason == gomail.ErrSMTPRcptTo:
+	case !addressStatus.MatchString(withoutAddresses(refusal).Error()):
 		s.watch.Failed(strings.ToLower(to), withoutAddresses(refusal))
-	default: // it may be the content of this message
-		s.watch.Failed(id, withoutAddresses(refusal))
 	}
 	return err
+}
+
+// canBeProbed reports whether the probe would be refused too, if the server is at fault. The probe sends no message,
+// and its recipient may be local to a server that refuses to relay.
+func canBeProbed(refusal *gomail.SendError) bool {
+	return refusal.Reason == gomail.ErrSMTPMailFrom ||
+		refusal.Reason == gomail.ErrSMTPRcptTo && !noRelay.MatchString(withoutAddresses(refusal).Error())
 }
 
 var (
 	// The enhanced status codes for a recipient's address or mailbox, and for security or policy (RFC 3463).
 	addressStatus = regexp.MustCompile(`\b[45]\.(1\.([0-6]|10)|2\.[0-2])\b`)
 	policyStatus  = regexp.MustCompile(`\b[45]\.7\.\d+\b|(?i)relay`)
+	noRelay       = regexp.MustCompile(`(?i)\brelay|\bauthenticat`)
 
 	anAddress = regexp.MustCompile(`[^\s<>"(),:;]+@[^\s<>"(),:;]+`)
 )
 
-// blamesAddress reports whether the server's refusal is about one recipient.
-func blamesAddress(isReplyToRecipient bool, code int, reply string) bool {
-	isForMailbox := isReplyToRecipient && slices.Contains([]int{450, 452, 501, 550, 551, 552, 553}, code)
+// blamesAddress reports whether the server's refusal of a recipient is about that address.
+func blamesAddress(code int, reply string) bool {
+	isForMailbox := slices.Contains([]int{450, 452, 501, 550, 551, 552, 553}, code)
 	return addressStatus.MatchString(reply) || isForMailbox && !policyStatus.MatchString(reply)
 }
 
@@ -87,7 +92,7 @@ func (s *Service) probe(ctx context.Context) error {
 		return fmt.Errorf("the server refuses the sender: %w", err)
 	}
 	err = session.Rcpt(own)
-	if reply, ok := errors.AsType[*textproto.Error](err); err == nil || ok && blamesAddress(true, reply.Code, reply.Msg) {
+	if reply, ok := errors.AsType[*textproto.Error](err); err == nil || ok && blamesAddress(reply.Code, reply.Msg) {
 		return nil // a sender need not have a mailbox
 	}
 	return fmt.Errorf("the server refuses recipients: %w", err)
