@@ -22,6 +22,9 @@ func (c *console) adaptAdvice(do string, as operator) string {
 		secret = ""
 	}
 	return regexp.MustCompile(`\x60grapevine [^\x60]*\x60`).ReplaceAllStringFunc(do, func(command string) string {
+		if strings.HasSuffix(command, " --help`") {
+			return command
+		}
 		secret, asking := secret, c.clusterFlags
 		if strings.Contains(command, " --node ") {
 			asking = ""

@@ -48,6 +48,11 @@ func (v *configSetVerb) Run(c *console) error {
 	if len(values) == 0 {
 		return usage{errors.New("give at least one setting, such as --link-previews")}
 	}
+	for name, value := range values { // a node of the previous release would store it, and then not start
+		if err := config.VerifyNewValue(name, value); err != nil {
+			return usage{fmt.Errorf("--%s: %w", name, err)}
+		}
+	}
 	if strings.HasPrefix(values["backup-to"], "s3://") {
 		if id := os.Getenv("AWS_ACCESS_KEY_ID"); id != "" && os.Getenv("AWS_SESSION_TOKEN") == "" {
 			values[config.BackupKeys] = id + ":" + os.Getenv("AWS_SECRET_ACCESS_KEY")

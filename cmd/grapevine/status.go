@@ -51,7 +51,7 @@ func (v *statusVerb) once(c *console, operates bool) error {
 	}
 	r := statusOf(o)
 	if operates {
-		v.addDetails(c, o, &r)
+		v.addDetails(c, &r)
 	}
 	for i := range r.Advice {
 		r.Advice[i].Do = c.adaptAdvice(r.Advice[i].Do, v.operator)
@@ -77,10 +77,7 @@ func (v *statusVerb) once(c *console, operates bool) error {
 
 // addDetails adds the advice and the causes of problems, which only the operator may see. For them the nodes measure
 // their links, which takes seconds while one is unreachable, so the verdict does not depend on it.
-func (v *statusVerb) addDetails(c *console, public client.Overview, r *statusReport) {
-	if slices.ContainsFunc(public.Nodes, func(n client.NodeReport) bool { return n.Health == nil }) {
-		return
-	}
+func (v *statusVerb) addDetails(c *console, r *statusReport) {
 	detailed, err := fetchOverview(c, v.Timeout, true)
 	if err != nil {
 		return // status needs no valid token

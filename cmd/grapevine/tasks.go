@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -36,6 +37,10 @@ The states:
   overdue     its run takes too long, which status reports`
 }
 
+var errEarlierRelease = &hinted{
+	errors.New("the queried node runs an earlier release, which cannot do this"), "ask an upgraded node with --node URL",
+}
+
 // maxErrorWidth is the most characters that are printed of a task's error.
 const maxErrorWidth = 500
 
@@ -68,6 +73,9 @@ func (v *tasksVerb) Run(c *console) error {
 	if err != nil {
 		return within.withAdvice(err)
 	}
+	if slices.ContainsFunc(o.Nodes, func(n client.NodeReport) bool { return n.Member.Self && len(n.Tasks) == 0 }) {
+		return errEarlierRelease
+	}
 	all, silent := v.tasksOf(o)
 	if len(all) == 0 && v.Name != "" {
 		return &hinted{fmt.Errorf("no node has a task named %q", v.Name), "leave out the name to list the tasks"}
@@ -75,7 +83,7 @@ func (v *tasksVerb) Run(c *console) error {
 	if c.json {
 		err = c.encode(map[string]any{"items": all, "not_seen": silent})
 	} else {
-		v.print(&within, o.At, all, silent)
+		v.print(&within, o, all)
 	}
 	if err == nil && slices.ContainsFunc(all, nodeTask.isProblem) {
 		return errQuiet
@@ -102,12 +110,12 @@ func (v *tasksVerb) tasksOf(o client.Overview) (all []nodeTask, silent []string)
 	return all, silent
 }
 
-func (v *tasksVerb) print(c *console, now time.Time, all []nodeTask, silent []string) {
+func (v *tasksVerb) print(c *console, o client.Overview, all []nodeTask) {
 	ago := func(at time.Time) string {
 		if at.IsZero() {
 			return "-"
 		}
-		return max(now.Sub(at), 0).Round(time.Second).String() + " ago"
+		return max(o.At.Sub(at), 0).Round(time.Second).String() + " ago"
 	}
 	if v.Name == "" {
 		all = slices.CompactFunc(slices.Clone(all), func(a, b nodeTask) bool { return a.Name == b.Name })
@@ -124,7 +132,11 @@ func (v *tasksVerb) print(c *console, now time.Time, all []nodeTask, silent []st
 			fmt.Fprintf(c.out, "\n%s on %s: %s\n", task.Name, c.nameOf(task.Node), oneLine(task.LastError, maxErrorWidth))
 		}
 	}
-	for _, id := range silent {
-		fmt.Fprintf(c.out, "\nNode %s does not answer, or runs an earlier release.\n", c.nameOf(id))
+	for _, n := range o.Nodes {
+		if n.Health == nil {
+			fmt.Fprintf(c.out, "\nNode %s does not answer.\n", c.nameOf(n.Member.ID))
+		} else if len(n.Tasks) == 0 {
+			fmt.Fprintf(c.out, "\nNode %s runs an earlier release, which lists no tasks.\n", c.nameOf(n.Member.ID))
+		}
 	}
 }

@@ -146,7 +146,7 @@ func (w *Worker) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte
 }
 
 // TaskName is the name of Task.
-const TaskName = "back_up"
+const TaskName = "back_up_if_due"
 
 // Task returns the task that takes backups. It runs on every node, since the one that is responsible may be unable to.
 func (w *Worker) Task() tasks.Task {
