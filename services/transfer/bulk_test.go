@@ -57,6 +57,38 @@ func TestImportedDataIsServedNormallyWithoutNotifications(t *testing.T) {
 	})
 }
 
+func TestImportedPostsKeepAllTheirRepliesAndLikes(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		const users, threads, depth = 40, 300, 4
+		var file strings.Builder
+		for u := range users {
+			fmt.Fprintf(&file, `{"type":"user","id":"%d","username":"user%[1]d"}`+"\n", u)
+		}
+		for p := range threads * depth {
+			parent := "null"
+			if p%depth > 0 {
+				parent = fmt.Sprintf(`"%d"`, p-1)
+			}
+			fmt.Fprintf(&file, `{"type":"post","id":"%d","author":"%d","text":"hi","reply_to":%s}`+"\n", p, p%users, parent)
+			fmt.Fprintf(&file, `{"type":"like","user":"%d","post":"%d"}`+"\n", (p+7)%users, p)
+		}
+		s.Send(0, simcluster.TheOperator(), "POST", "/v1/bulk", file.String())
+		time.Sleep(time.Minute)
+		s.Converge()
+		var replies, likes int
+		for u := range users {
+			visitor := s.As(simcluster.Visitor, u%5)
+			page, err := visitor.UserPosts(s.T.Context(), fmt.Sprint("@user", u), client.PageRequest{Limit: 100})
+			s.Succeeds(err)
+			for _, p := range page.Items {
+				replies, likes = replies+p.Counts.Replies, likes+p.Counts.Likes
+			}
+		}
+		s.Equal(fmt.Sprint(threads*(depth-1), threads*depth), replies, likes)
+	})
+}
+
 func TestBulkImportKeepsTimesAndAddressesAndIsIdempotent(t *testing.T) {
 	simcluster.WithCommunity(t, 5, func(w *simcluster.Simulation) {
 		ctx, people, likes := w.T.Context(), "", ""

@@ -56,11 +56,36 @@ func (t *importer) importBatch(ctx context.Context, batch []*line) error {
 
 // create writes actions and records which lines created something.
 func (t *importer) create(ctx context.Context, actions []*action) error {
-	err := t.write(ctx, actions)
-	for _, a := range actions {
-		a.line.made = !a.exists
+	for _, level := range byDepth(actions) {
+		if err := t.write(ctx, level); err != nil {
+			return err
+		}
+		for _, a := range level {
+			a.line.made = !a.exists
+		}
 	}
-	return err
+	return nil
+}
+
+// byDepth puts each reply and like in the group after that of its post. Fan-out takes a post that does not exist yet
+// for a deleted one, and would never list them under it. A post's action precedes theirs.
+func byDepth(actions []*action) (levels [][]*action) {
+	below := map[string]int{} // by the source id of a post, the level of its replies and likes
+	for _, a := range actions {
+		var depth int
+		switch l := a.line; {
+		case l.post != nil:
+			depth = below[l.post.ReplyTo]
+			below[l.post.ID] = depth + 1
+		case l.like != nil:
+			depth = below[l.like.Post]
+		}
+		if depth == len(levels) {
+			levels = append(levels, nil)
+		}
+		levels[depth] = append(levels[depth], a)
+	}
+	return levels
 }
 
 // actions returns the actions for the posts, follows and likes of a batch.
