@@ -1,0 +1,40 @@
+package costs_test
+
+// floor is the least that the design needs for a request on six nodes. DESIGN.md has the rules for it.
+type floor struct {
+	messages, trips, commits int
+	why                      string
+}
+
+// least returns the floors of the most common kinds, cold and warm.
+func least() map[string][]floor {
+	cached := floor{2, 1, 0, "forward to the home node, whose caches have the rest"}
+	return map[string][]floor{
+		"app home":          {{18, 4, 0, "forward; lists from 4 peers; posts from 2; their parents from 2"}, cached},
+		"app home, page 2":  {{22, 4, 0, "forward; lists from 4 peers; posts from 3; what they name from 3"}, cached},
+		"app notifications": {{10, 2, 0, "forward; the actors, their counts and a parent from 4 peers"}, cached},
+		"app a post":        {{4, 2, 0, "forward; the post, its counts and its author are in one slot"}, cached},
+		"app a thread": {
+			{8, 2, 0, "the member's rows beside the post and its list; replies from 2 peers"},
+			{2, 1, 0, "the session from the home node"},
+		},
+		"app a profile":     {{4, 2, 0, "forward; the account and its counts are in one slot"}, cached},
+		"app profile posts": {{6, 3, 0, "forward; the list and its posts are in one slot; those mentioned"}, cached},
+		"app like": {
+			{8, 3, 3, "forward; read the post at its source, which renews; copy"},
+			{8, 3, 3, "forward; renew at the post's source, to see a block; copy"},
+		},
+		"app post": {
+			{6, 2, 3, "forward; copy, since all rows are in the member's slot"},
+			{6, 2, 3, "the same"},
+		},
+		"inbox Create": {
+			{6, 2, 3, "to the sender's leader, which has the key; copy; derive the URI's index"},
+			{6, 2, 3, "the same"},
+		},
+		"inbox Like": {
+			{8, 3, 3, "to the sender's leader; read the post at its source; copy one write"},
+			{8, 3, 3, "the same, with a renewal in place of the read"},
+		},
+	}
+}
