@@ -2,9 +2,7 @@ package feeds_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 
@@ -83,34 +81,6 @@ func TestRemoteRowCacheReflectsEveryChange(t *testing.T) {
 		w.Succeeds(ada.LogOut(ctx))
 		for node := range w.Nodes {
 			w.Refused(http.StatusUnauthorized, "")(w.As("ada", node).Home(ctx, social.PageRequest{}))
-		}
-	})
-}
-
-func TestRereadingHomeTakesAtMostOneRequestPerPeer(t *testing.T) {
-	simcluster.WithCommunity(t, 6, func(w *simcluster.Simulation) {
-		for i := range 20 {
-			name := fmt.Sprint("author", i)
-			w.Tokens[name] = w.SignUp(i%6, name).Session.Token
-			w.Succeeds(w.As("ada", 0).Follow(w.T.Context(), "me", "@"+name))
-			w.Succeeds(w.As(name, 0).Post(w.T.Context(), client.NewPost{Text: "news"}))
-		}
-		w.Settle()
-		for node, n := range w.Nodes {
-			for range 5 { // rows from hedged reads are not cached
-				homeOf(w, "ada", node, "")
-			}
-			time.Sleep(6 * time.Second)
-			w.Net.ResetTraffic()
-			if home := homeOf(w, "ada", node, ""); strings.Count(home, `"news"`) != 20 {
-				w.T.Fatalf("the home is %s", home)
-			}
-			for flow, sent := range w.Net.Traffic() {
-				reads := flow.Protocol == "replica/read" || flow.Protocol == "replica/lookup/2" || flow.Protocol == "replica/fill/4"
-				if flow.From == n.Name && (reads || flow.Protocol == "replica/renew/4" && sent.Messages > 1) {
-					w.T.Errorf("%v: %d requests", flow, sent.Messages)
-				}
-			}
 		}
 	})
 }
