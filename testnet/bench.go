@@ -31,6 +31,8 @@ func benchFlags(f *flag.FlagSet, o *options) {
 		return err
 	})
 	f.Var(&o.against, "against", "compare with this `build`: a grapevine program, or a commit, after any variables for its nodes, as in 'GOGC=200 main'; may be repeated")
+	f.BoolVar(&o.control, "control", false,
+		"with -n 1,N -only visits, also measure N separate nodes, to tell the cost of sharding from that of crowding")
 	f.StringVar(&o.words, "words", "", "`DIR` with a posts.ndjson whose word frequencies the community uses (default: "+defaultWords+" if it is there, else invented words)")
 	f.StringVar(&o.reuse, "reuse", "", "keep the clusters in `DIR`, so that a run with the same flags but other programs need not load the community again")
 	f.StringVar(&o.profiles, "profile", "", "write CPU profiles of all nodes to `DIR`, from an extra round of each mixture and of the posts")
@@ -75,6 +77,10 @@ func (o *options) verifyBench() error {
 	}
 	if o.federation && (o.files || o.reuse != "" || len(o.only) > 0 || o.servers < 10 || o.servers > 10_000) {
 		return errors.New("-federation needs -servers from 10 to 10000, and excludes -files, -only and -reuse")
+	}
+	isOneAndMany := len(o.sizes) == 2 && o.sizes[0] == 1 && o.sizes[1] > 1
+	if o.control && (!isOneAndMany || len(o.against) > 0 || !slices.Equal(o.only, []string{"visits"})) {
+		return errors.New("-control needs -only visits and two sizes, as in -n 1,6, and excludes -against")
 	}
 	if o.accounts < 10 {
 		return errors.New("-accounts must be at least 10, to fill the lists that are read")
@@ -152,6 +158,12 @@ func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 		defer func() { err = errors.Join(err, cfg.Network.Close()) }()
 		common = cfg.Network.Env()
 	}
+	var started []*cluster.Cluster
+	defer func() {
+		for _, c := range started {
+			err = errors.Join(err, c.Stop())
+		}
+	}()
 	for i, given := range append([]string{o.bin}, o.against...) {
 		one := *o
 		env, build := cutVariables(given)
@@ -159,22 +171,42 @@ func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 			return err
 		}
 		name := strings.Join(append(slices.Clone(env), filepath.Base(cmp.Or(build, "this build"))), " ")
-		for _, size := range o.sizes {
-			one.nodes, one.env, one.data = size, slices.Concat(common, env), filepath.Join(cmp.Or(o.reuse, cfg.Dir), fmt.Sprintf("build%d-nodes%d", i, size))
-			c, failed := start(ctx, &one, func(int, error) {})
+		launch := func(name, dir string, size int) error {
+			one.nodes, one.env, one.data = size, slices.Concat(common, env), filepath.Join(cmp.Or(o.reuse, cfg.Dir), dir)
+			c, err := start(ctx, &one, func(int, error) {})
 			if c != nil {
-				defer func() { err = errors.Join(err, c.Stop()) }()
+				started = append(started, c)
 			}
-			if failed != nil {
-				return failed
+			if err != nil {
+				return err
 			}
 			c.ReadyTimeout = time.Hour // a node that joins a large community is ready only when it has indexed its share
-			if err := include(&cfg, name, c); err != nil {
+			return include(&cfg, name, c)
+		}
+		for _, size := range o.sizes {
+			if err := launch(name, fmt.Sprintf("build%d-nodes%d", i, size), size); err != nil {
+				return err
+			}
+		}
+		for n := range o.controlSize() {
+			if err := launch(fmt.Sprint("control ", n+1), fmt.Sprint("control", n+1), 1); err != nil {
 				return err
 			}
 		}
 	}
+	if o.control {
+		compared, separate := slices.Clip(cfg.Clusters[:len(o.sizes)]), cfg.Clusters[len(o.sizes):]
+		cfg.Clusters = append(compared, bench.Control(separate))
+	}
 	return measure(ctx, o, cfg)
+}
+
+// controlSize returns the number of clusters in the control.
+func (o *options) controlSize() int {
+	if !o.control {
+		return 0
+	}
+	return o.sizes[1]
 }
 
 // networkSize returns the number of other servers that the benchmark needs.

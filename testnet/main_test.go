@@ -71,6 +71,7 @@ func TestMistakesAreUsageErrors(t *testing.T) {
 		"harvest", "-n 0", "-n 33", "-n many", "-vintage 1982", "kill", "partition", "partition 1|2 3",
 		"heal 1", "check -o xml", "bench -duration 1ms", "load", "load D -workers 0", "kill 1 -n 3",
 		"bench -n 3,0", "bench -only harvest", "bench -n 3,6 -only crowd", "bench -against HEAD -files", "bench -federation -files", "bench -federation -servers 1",
+		"bench -control -only visits", "bench -control -n 1,6", "bench -control -n 3,6 -only visits",
 		"bench -accounts 400 -readers 401",
 	} {
 		if code := run(t.Context(), strings.Fields(line), devNull, devNull); code != exitUsage {

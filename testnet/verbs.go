@@ -92,6 +92,7 @@ type options struct {
 	keys             int
 	output           string
 
+	control    bool
 	federation bool
 	servers    int
 

@@ -49,6 +49,8 @@ type Cluster struct {
 	Start     func(ctx context.Context, index int) (Node, error)
 	// Borrowed is set if the cluster was running before. It is then not given a node.
 	Borrowed bool
+	// Independent is set only for a Control.
+	Independent []Cluster
 }
 
 // Config configures a benchmark.
@@ -138,7 +140,7 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 	b := newBench(cfg)
 	defer b.show()
 	for _, t := range b.targets {
-		defer t.nodes.Close()
+		defer t.close()
 	}
 	if b.Files {
 		if err := b.files(ctx); err != nil {

@@ -26,7 +26,7 @@ func (b *bench) populate(ctx context.Context) error {
 	d, began := dataset.Community(b.Shape, b.Words), time.Now()
 	b.report.add(Line{What: "the community", Value: float64(len(d.Users)), Unit: "accounts",
 		Note: fmt.Sprintf("%d follows, %d posts, %d likes; %d readers send the requests", len(d.Follows), len(d.Posts), len(d.Likes), b.Shape.Readers)})
-	for _, t := range b.targets {
+	for _, t := range b.communities() {
 		t.population = newPopulation(d, b.Shape.Readers, b.Words)
 		imported, err := b.importInto(ctx, t, d)
 		if err == nil {

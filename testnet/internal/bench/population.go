@@ -27,7 +27,6 @@ type population struct {
 	members []member
 	readers int // the first members, which send the requests
 	words   *dataset.Vocabulary
-	visited int    // readers whose turn to visit has passed
 	turns   uint64 // seeds the next turn, so that all clusters get the same sequence of choices
 }
 

@@ -75,15 +75,15 @@ func (r *Report) clusters(all []*costSeries, others ...*series) {
 		rate, cost := len(r.Lines), c.cost()
 		r.rates(c.series, others...)
 		if c != first {
-			r.Lines[rate].relate(first.name, c.rounds(perSecond), first.rounds(perSecond))
-			cost.relate(first.name, c.cpu, first.cpu)
+			r.Lines[rate].relate(first.name, "of the first", c.rounds(perSecond), first.rounds(perSecond))
+			cost.relate(first.name, "of the first", c.cpu, first.cpu)
 		}
 		r.add(cost)
 	}
 }
 
-// relate sets the ratio of a line to the median of the per-round ratios, and notes their range.
-func (l *Line) relate(of string, own, other []float64) {
+// relate sets the ratio of a line to the median of the per-round ratios, and notes their meaning and range.
+func (l *Line) relate(of, meaning string, own, other []float64) {
 	var ratios []float64
 	for i := range own {
 		if other[i] > 0 { // a very short round may cost less than the kernel can count
@@ -92,7 +92,8 @@ func (l *Line) relate(of string, own, other []float64) {
 	}
 	if len(ratios) > 0 {
 		l.Ratio, l.Of = loadgen.Median(ratios), of
-		l.Note = strings.TrimSuffix(fmt.Sprintf("of the first; %.2f to %.2f by round; %s", slices.Min(ratios), slices.Max(ratios), l.Note), "; ")
+		span := fmt.Sprintf("%s; %.2f to %.2f by round", meaning, slices.Min(ratios), slices.Max(ratios))
+		l.Note = strings.TrimSuffix(span+"; "+l.Note, "; ")
 	}
 }
 

@@ -18,12 +18,14 @@ import (
 // target is a cluster that is being measured, with the accounts that were made on it.
 type target struct {
 	Cluster
-	nodes      *loadgen.Nodes
-	people     []person        // one for each client; nobody follows them
-	population *population     // nil until the mixture needs it
-	importCPU  float64         // seconds that importing the population took; 0 if an earlier run did it
-	warm       map[string]bool // the kinds of request that the caches were warmed with
-	foreign    bool            // it is not Grapevine, so only its CPU time shows whether it has work left
+	nodes       *loadgen.Nodes
+	people      []person        // one for each client; nobody follows them
+	population  *population     // nil until the mixture needs it
+	importCPU   float64         // seconds that importing the population took; 0 if an earlier run did it
+	warm        map[string]bool // the kinds of request that the caches were warmed with
+	foreign     bool            // it is not Grapevine, so only its CPU time shows whether it has work left
+	visited     int             // readers whose turn to visit has passed
+	independent []*target       // of a control
 }
 
 func newTarget(c Cluster) *target {
@@ -31,7 +33,17 @@ func newTarget(c Cluster) *target {
 	for _, n := range c.Nodes {
 		t.nodes.Set(n.Index, client.New(n.URL()))
 	}
+	for _, one := range c.Independent {
+		t.independent = append(t.independent, newTarget(one))
+	}
 	return t
+}
+
+func (t *target) close() {
+	t.nodes.Close()
+	for _, one := range t.independent {
+		one.close()
+	}
 }
 
 func (t *target) addrs() (out []string) {

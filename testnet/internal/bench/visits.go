@@ -22,25 +22,32 @@ import (
 const activitiesPerWrite = 10
 
 // A script is the requests that one client sends in order. The members' are timed.
-type script struct{ members, inbox [][]byte }
+type script struct {
+	members, inbox [][]byte
+	community      int // the index in target.communities of the one that gets them
+}
+
+// A scriptWriter returns the function that writes the scripts for a community.
+type scriptWriter func(community *target) func(*requestSource) script
 
 // visits measures what readers cost for whom nothing was cached: a first page, the same page later, and a whole visit.
 func (b *bench) visits(ctx context.Context) error {
-	home := func(kinds []kind) func(*requestSource) script {
-		return func(v *requestSource) script { return script{members: [][]byte{kindNamed(kinds, "home").request(v)}} }
+	home := func(kinds []kind) scriptWriter {
+		page := kindNamed(kinds, "home")
+		return everywhere(func(v *requestSource) script { return script{members: [][]byte{page.request(v)}} })
 	}
 	// A quarter of the readers comes before the measurement, and one for each kind of first request.
 	each := max(b.Shape.Readers/4/(b.Rounds+1), 1)
 	for _, t := range b.targets {
 		b.Say(t.Name + ": earlier readers")
-		if _, err := b.play(ctx, t, t.population.nextVisitors(b.Shape.Readers/4, home(throughMastodon()))); err != nil {
+		if _, err := b.play(ctx, t, t.nextVisitors(b.Shape.Readers/4, home(throughMastodon()))); err != nil {
 			return err
 		}
 	}
-	first := b.population.visited
-	err := b.compareVisits(ctx, "first page of home, Mastodon's API", each, func(*target) func(*requestSource) script { return home(throughMastodon()) })
+	first := b.visited
+	err := b.compareVisits(ctx, "first page of home, Mastodon's API", each, home(throughMastodon()))
 	if err == nil {
-		err = b.compareVisits(ctx, "first page of home, /v1", each, func(*target) func(*requestSource) script { return home(ordinary()) })
+		err = b.compareVisits(ctx, "first page of home, /v1", each, home(ordinary()))
 	}
 	if err == nil {
 		err = b.wholeVisits(ctx, each)
@@ -49,18 +56,23 @@ func (b *bench) visits(ctx context.Context) error {
 		return err
 	}
 	for _, t := range b.targets {
-		t.population.visited = first
+		t.visited = first
 	}
-	return b.compareVisits(ctx, "the first readers return", each, func(*target) func(*requestSource) script { return home(throughMastodon()) })
+	return b.compareVisits(ctx, "the first readers return", each, home(throughMastodon()))
+}
+
+// everywhere writes the scripts of all communities in the same way.
+func everywhere(write func(*requestSource) script) scriptWriter {
+	return func(*target) func(*requestSource) script { return write }
 }
 
 // wholeVisits measures visits while the community federates, if there is a network.
 func (b *bench) wholeVisits(ctx context.Context, each int) (err error) {
 	if b.Network == nil {
-		return b.compareVisits(ctx, "visits", each, func(*target) func(*requestSource) script { return visit })
+		return b.compareVisits(ctx, "visits", each, everywhere(visit))
 	}
 	members := map[*target]*federated{}
-	for _, t := range b.targets {
+	for _, t := range b.communities() {
 		if members[t], err = b.federate(ctx, t); err != nil {
 			return err
 		}
@@ -109,22 +121,28 @@ func (f *federated) activities(n *Network, v *requestSource) (requests [][]byte)
 	return requests
 }
 
-// nextVisitors returns a script for each of the n readers whose turn it is.
-func (p *population) nextVisitors(n int, write func(*requestSource) script) []script {
-	scripts, v := make([]script, n), p.nextTurn(1)[0]
+// nextVisitors returns a script for each of the n readers whose turn it is. In a control, a reader
+// always visits the same community.
+func (t *target) nextVisitors(n int, scriptOf scriptWriter) []script {
+	communities := t.communities()
+	scripts, v := make([]script, n), communities[0].population.nextTurn(1)[0]
 	for i := range scripts {
-		scripts[i] = write(v.as(p.visited % p.readers))
-		p.visited++
+		reader := t.visited % v.readers
+		at := reader % len(communities)
+		v.population = communities[at].population
+		scripts[i] = scriptOf(communities[at])(v.as(reader))
+		scripts[i].community = at
+		t.visited++
 	}
 	return scripts
 }
 
 // compareVisits measures on every cluster, with a number of other readers in each round.
-func (b *bench) compareVisits(ctx context.Context, name string, readers int, scriptOf func(*target) func(*requestSource) script) error {
+func (b *bench) compareVisits(ctx context.Context, name string, readers int, scriptOf scriptWriter) error {
 	all, messages := make([]*costSeries, len(b.targets)), make([]map[string]float64, len(b.targets))
 	for i, t := range b.targets {
 		var scripts []script // written before a round, since signing takes CPU time
-		prepare := func() { scripts = t.population.nextVisitors(readers, scriptOf(t)) }
+		prepare := func() { scripts = t.nextVisitors(readers, scriptOf) }
 		s := &series{name: b.label(name, t), run: func(ctx context.Context, _ time.Duration) (loadgen.Outcome, error) { return b.play(ctx, t, scripts) }}
 		if b.Profiles != "" {
 			prepare()
@@ -147,6 +165,9 @@ func (b *bench) compareVisits(ctx context.Context, name string, readers int, scr
 	if err := b.compare(ctx, all); err != nil {
 		return err
 	}
+	if b.hasControl() {
+		b.report.control(all[0], all[1], all[2])
+	}
 	for i, t := range b.targets {
 		b.report.add(messagesLine(b.label("  messages of a request", t), messages[i]))
 	}
@@ -167,16 +188,21 @@ func messagesLine(what string, byProtocol map[string]float64) Line {
 
 // play has the clients take turns at the scripts. A request that is refused for now is repeated.
 func (b *bench) play(ctx context.Context, t *target, scripts []script) (loadgen.Outcome, error) {
-	conns, took, begun := connect(b.Clients, t.addrs()), make([][]time.Duration, len(scripts)), time.Now()
-	defer conns.close()
+	var conns [][]*conn // by community and client
+	for _, community := range t.communities() {
+		clients := connect(b.Clients, community.addrs())
+		defer clients.close()
+		conns = append(conns, clients)
+	}
+	took, begun := make([][]time.Duration, len(scripts)), time.Now()
 	var next, refused atomic.Int64
 	group, ctx := errgroup.WithContext(ctx)
-	for _, c := range conns {
+	for client := range b.Clients {
 		group.Go(func() error {
 			for i := next.Add(1) - 1; i < int64(len(scripts)); i = next.Add(1) - 1 {
 				for n, request := range slices.Concat(scripts[i].members, scripts[i].inbox) {
 					sent := time.Now()
-					refusals, err := c.insist(ctx, request)
+					refusals, err := conns[scripts[i].community][client].insist(ctx, request)
 					if refused.Add(int64(refusals)); err != nil {
 						return fmt.Errorf("%.60q: %w", request, err)
 					}
