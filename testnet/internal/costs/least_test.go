@@ -15,7 +15,7 @@ func least() map[string][]floor {
 		"app notifications": {{10, 2, 0, "forward; the actors, their counts and a parent from 4 peers"}, cached},
 		"app a post":        {{4, 2, 0, "forward; the post, its counts and its author are in one slot"}, cached},
 		"app a thread": {
-			{8, 2, 0, "the member's rows beside the post and its list; replies from 2 peers"},
+			{8, 2, 0, "the member's rows beside the post's; replies from 2 peers"},
 			{2, 1, 0, "the session from the home node"},
 		},
 		"app a profile":     {{4, 2, 0, "forward; the account and its counts are in one slot"}, cached},
@@ -29,11 +29,11 @@ func least() map[string][]floor {
 			{6, 2, 3, "the same"},
 		},
 		"inbox Create": {
-			{6, 2, 3, "to the sender's leader, which has the key; copy; derive the URI's index"},
+			{6, 2, 3, "to the leader, which has the key; copy; derive the URI's index"},
 			{6, 2, 3, "the same"},
 		},
 		"inbox Like": {
-			{8, 3, 3, "to the sender's leader; read the post at its source; copy one write"},
+			{8, 3, 3, "to the leader; read the post at its source; copy one write"},
 			{8, 3, 3, "the same, with a renewal in place of the read"},
 		},
 	}
