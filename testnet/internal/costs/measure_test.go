@@ -46,7 +46,7 @@ const (
 type cost struct {
 	work
 	trips   int
-	derived int // rows written
+	derived int // rows changed
 }
 
 // measure starts the community from its disks, and counts a kind of request in both turns.
@@ -82,8 +82,7 @@ func (w *world) count(m *meter, r request) cost {
 	m.explain("", "derived work")
 	release()
 	time.Sleep(derivedTime)
-	derived := m.take()
-	c.derived = derived.written - derived.jobs // how many jobs a deletion needs depends on which worker comes first
+	c.derived = m.take().changed
 
 	w.verify(r, reply)
 	if took >= time.Millisecond {
@@ -127,7 +126,10 @@ func (w *world) verify(r request, reply *httptest.ResponseRecorder) {
 // resume starts the nodes on copies of their disks. A node's first write gives it a new replica id, which
 // changes the ring and starts a repair, so each makes one now.
 func (w *world) resume(c community) {
-	w.cast = c.cast
+	w.cast, w.readers = c.cast, nil
+	for _, reader := range c.readers {
+		w.readers = append(w.readers, new(*reader)) // its session will have writes that other measurements lack
+	}
 	for range 100 {
 		w.remote[0].NewID() // skips those that the community has seen
 	}

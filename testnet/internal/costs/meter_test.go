@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/crdt/causal"
 	"grapevine/node"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
@@ -24,7 +25,7 @@ type work struct {
 	messages               map[string]int // by protocol, without gossip
 	listeners              int            // pairs of a node that has gossiped and one that has heard it
 	commits, read, written int
-	jobs                   int // those of the written rows that are federation jobs
+	changed                int // rows, without their copies and index entries
 }
 
 // meter counts the work of a cluster, at its network and its engines. It also keeps background work from
@@ -33,7 +34,8 @@ type meter struct {
 	t             *testing.T
 	net           *simnet.Network
 	commits, read atomic.Int64
-	written       sync.Map // of writtenRow. A row counts once, since concurrent workers may or may not repeat a write.
+	written       sync.Map // of writtenRow
+	changed       sync.Map // of store.Key
 	counting      atomic.Bool
 	held          atomic.Pointer[chan struct{}] // while derived work must wait for it to be closed
 }
@@ -49,18 +51,17 @@ func (m *meter) attach(deps *node.Deps) {
 	deps.Engine = meteredEngine{deps.Engine, m, self}
 	deps.Transport = meteredTransport{deps.Transport, m}
 	deps.Router = meteredRouter{deps.Router, m, self}
+	deps.Coordinated = func(_ store.Partition, _ causal.Dot, rows []store.Entry) {
+		for _, row := range rows {
+			m.changed.Store(row.Key, nil)
+		}
+	}
 }
 
 // take returns the work since the last call.
 func (m *meter) take() work {
 	w := work{messages: map[string]int{}, commits: int(m.commits.Swap(0)), read: int(m.read.Swap(0))}
-	for row := range m.written.Range {
-		w.written++
-		if familyOf([]byte(row.(writtenRow).key)) == schema.KindOf(schema.FamilyFederationJob) {
-			w.jobs++
-		}
-	}
-	m.written.Clear()
+	w.written, w.changed = drain(&m.written), drain(&m.changed)
 	for flow, volume := range m.net.Traffic() {
 		if p2p.IsFloodTopic(flow.Protocol) {
 			w.listeners++
@@ -70,6 +71,15 @@ func (m *meter) take() work {
 	}
 	m.net.ResetTraffic()
 	return w
+}
+
+// drain empties a set, and returns the size that it had.
+func drain(set *sync.Map) (size int) {
+	for range set.Range {
+		size++
+	}
+	set.Clear()
+	return size
 }
 
 // shortName returns the name of a protocol without its package and its version.
