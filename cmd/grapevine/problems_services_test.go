@@ -326,7 +326,7 @@ func serviceProblems() []problem {
 		{"the backup target keeps failing", 1, func(s *simulatedSite) {
 			dir, _, _ := s.backUpPicture()
 			s.says("config set --backup-every 10m", "")
-			time.Sleep(time.Minute)
+			time.Sleep(time.Minute + time.Second/2) // the task runs at full seconds, and would replace what is removed
 			s.Succeeds(errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)))
 			time.Sleep(10 * time.Minute)
 		}, func(s *simulatedSite, a advice) {
