@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"slices"
+	"time"
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
@@ -48,7 +49,7 @@ func (n *Node) startSearch(
 		engine = new(text.Memory)
 	}
 	indexer := search.NewIndexer(search.IndexerConfig{
-		Pace:   n.store.Pace,
+		Pace:   n.paceIndexing,
 		Engine: engine, Log: n.store, Rows: n.store, Scan: n.scanPartition,
 		Partitions:  n.partitions,
 		PartitionOf: n.partitionOf,
@@ -64,6 +65,14 @@ func (n *Node) startSearch(
 		Posts: posts, Users: users, Relations: relations, Nodes: (*searchNodes)(n), Self: string(n.ID()),
 		Metrics: n.metrics,
 	}), indexer
+}
+
+// paceIndexing paces the indexing of a partition, unless no other owner can answer searches meanwhile.
+func (n *Node) paceIndexing(ctx context.Context, p store.Partition, took time.Duration) {
+	standsIn := func(owner p2p.NodeID) bool { return owner != n.ID() && n.deps.Members.Alive(owner) }
+	if slices.ContainsFunc(n.store.Ring().Owners(p), standsIn) {
+		n.store.Pace(ctx, took)
+	}
 }
 
 // scanPartition visits this node's copy of a partition, whether or not it has caught up.

@@ -58,7 +58,7 @@ func (n *Node) newGateway(a accountParts) (*gateway.Gateway, error) {
 				txn.Once{Rows: n.store, User: account, Key: key}.AbandonAttempts(ctx, attempt)
 			},
 		},
-		Closed: n.whyClosed, Refuses: n.policy.RefusesClient, Revoked: n.isRevoked,
+		Closed: n.whyClosed, Refuses: n.policy.RefusesClient, Revoked: n.isRevoked, NoteUse: n.store.NoteUse,
 		Visitors: n.policy, Log: n.log, Tracer: n.tracer, Metrics: n.metrics,
 	})
 }

@@ -187,7 +187,7 @@ func (a *api) jobRoutes() {
 		j, err := a.Jobs.Extend(ctx, viewer(ctx), in.ID, in.Body.Lease, lasting(in.Body.Seconds))
 		return &jobReply{j}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, account.with(showsProgress), huma.Operation{
 		OperationID: "get-job", Method: http.MethodGet, Path: "/v1/jobs/{id}", Tags: tags,
 		Summary: "Get one of your jobs",
 	}, func(ctx context.Context, in *JobInput) (*jobReply, error) {

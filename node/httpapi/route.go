@@ -57,6 +57,9 @@ func exempt(rt *route) { rt.policy.Exempt = true }
 // slow is for a route that hashes a password, waits for another server, or does much work.
 func slow(rt *route) { rt.policy.Slow = true }
 
+// showsProgress is for a route that clients poll while they wait for background work.
+func showsProgress(rt *route) { rt.policy.Progress = true }
+
 // takesUpload leaves the body to the handler, which has limits of its own.
 func takesUpload(rt *route) { rt.policy.MaxBody, rt.policy.Slow = 0, true }
 

@@ -31,7 +31,6 @@ type applier struct {
 	room        *semaphore.Weighted
 	lackedSpace atomic.Pointer[time.Time] // when a commit last failed with ErrNoSpace
 	lastLocal   atomic.Int64              // time from the start to the last client write coordinated here
-	pauses      pauses
 
 	// Only the applier's goroutine uses these, once the partitions are loaded.
 	keyFilter keyFilter

@@ -11,14 +11,15 @@ import (
 	"grapevine/store/ring"
 )
 
-// base is what all parts of a Store share: the configuration, the partitions and their placement, and the lifetime of
-// the goroutines. It calls none of the parts.
+// base is what all parts of a Store share: the configuration, the partitions and their placement, the pacing of
+// background work, and the lifetime of the goroutines. It calls none of the parts.
 type base struct {
 	cfg     Config
 	log     *slog.Logger
 	engine  store.Engine
 	metrics *metrics
 	started time.Time
+	*pacer
 
 	placement   atomic.Pointer[placement] // nil before this node has joined
 	partitions  []*partition              // set before placement
@@ -34,6 +35,7 @@ type base struct {
 
 func newBase(cfg Config) *base {
 	b := &base{cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(), known: make(chan struct{})}
+	b.pacer = &pacer{started: b.started}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	return b
 }

@@ -68,7 +68,8 @@ func (lc *localCopies) loadIndexProgress(snapshot store.Snapshot) error {
 	return err
 }
 
-// runIndexBuild completes the indexes. Clients' writes get at least half of the applier's time.
+// runIndexBuild completes the indexes. It is paced only while reads compute them instead: once reads rely on
+// stored indexes, they fail on this node until it is done.
 func (ap *applier) runIndexBuild() {
 	if ap.copies.HasIndexes() || ap.placement.Load() == nil {
 		return
@@ -79,7 +80,12 @@ func (ap *applier) runIndexBuild() {
 		if ap.do(ap.ctx, buildWork(make(chan error, 1))) != nil {
 			sleep(ap.ctx, buildPause)
 		}
-		if ap.yield(ap.ctx, began); ap.ctx.Err() != nil {
+		if ap.cfg.AllHaveIndexes() {
+			ap.yield(ap.ctx, began)
+		} else {
+			ap.Pace(ap.ctx, time.Since(began))
+		}
+		if ap.ctx.Err() != nil {
 			return
 		}
 	}

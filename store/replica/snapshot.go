@@ -105,7 +105,7 @@ func (ae *antiEntropy) takeSnapshot(
 		if ae.placement.Load().own[id] {
 			ae.applier.yield(ctx, began)
 		} else {
-			ae.applier.Pace(ctx, began) // the owners serve meanwhile
+			ae.Pace(ctx, time.Since(began)) // the owners serve meanwhile
 		}
 		if len(w.reached) == 0 {
 			break // maintenance may have finished it already, and the next turn would begin another

@@ -252,11 +252,14 @@ func (ae *antiEntropy) round(peer p2p.NodeID) error {
 	return errors.Join(err, ae.handOver(peer, place), ae.seekCopies(peer, place))
 }
 
-// sendDigest sends the digest that opens a round and records whether the peer answers.
+// sendDigest sends the digest that opens a round and records whether the peer answers. Both sides also
+// learn whether the cluster is in use, which so spreads without messages of its own.
 func (ae *antiEntropy) sendDigest(peer p2p.NodeID, request syncRequest) (reply syncReply, err error) {
 	ctx, cancel := context.WithTimeout(ae.ctx, digestTimeout)
 	defer cancel()
+	request.UseLeft = ae.useLeft()
 	err = ae.net.call(ctx, peer, protoSync, request, &reply)
+	ae.extendUse(reply.UseLeft)
 	ae.syncing.answers(peer, err == nil, time.Now())
 	return reply, err
 }

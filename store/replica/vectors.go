@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/zeebo/xxh3"
 
@@ -19,6 +20,8 @@ import (
 type syncRequest struct {
 	Ring   uint64 `cbor:"1,keyasint"`
 	Digest uint64 `cbor:"2,keyasint"` // over the vectors of all shared partitions
+	// UseLeft is how much longer the cluster counts as in use, as far as the sender knows.
+	UseLeft time.Duration `cbor:"3,keyasint,omitempty"`
 }
 
 type syncReply struct {
@@ -26,6 +29,7 @@ type syncReply struct {
 	Same       bool              `cbor:"2,keyasint"`
 	Digests    []uint64          `cbor:"3,keyasint,omitempty"` // one per shared partition, ascending
 	Incomplete []store.Partition `cbor:"4,keyasint,omitempty"` // shared, but never complete at the peer
+	UseLeft    time.Duration     `cbor:"5,keyasint,omitempty"` // as in the request
 }
 
 type vecsRequest struct {
@@ -103,7 +107,8 @@ func (ae *antiEntropy) learn(peer p2p.NodeID, id store.Partition, theirs *causal
 
 func (ae *antiEntropy) handleSync(_ context.Context, peer p2p.NodeID, request syncRequest) (syncReply, error) {
 	place := ae.placement.Load()
-	reply := syncReply{Ring: place.ring.Digest()}
+	reply := syncReply{Ring: place.ring.Digest(), UseLeft: ae.useLeft()}
+	ae.extendUse(request.UseLeft)
 	if request.Ring != reply.Ring {
 		return reply, nil
 	}

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"sync"
 	"time"
 )
 
@@ -18,32 +17,10 @@ func (ap *applier) hasClients() bool {
 	return len(ap.queue) > 0 || idle < time.Second
 }
 
-// yield gives priority to clients: while there are any, it pauses for as long as the last page took.
+// yield shares the applier with the writes of clients: while there are any, it pauses for as long as the last page
+// took. It is for work that requests may wait for. Other work calls Pace.
 func (ap *applier) yield(ctx context.Context, began time.Time) {
 	if ap.hasClients() {
 		sleep(ctx, min(time.Since(began), maxYield))
 	}
-}
-
-// Pace pauses after a step of work that no request waits for. While there are clients, all such work together takes at
-// most half of the time, however many goroutines do it.
-func (ap *applier) Pace(ctx context.Context, began time.Time) {
-	if ap.hasClients() {
-		sleep(ctx, ap.pauses.add(2*min(time.Since(began), maxYield)))
-	}
-}
-
-// pauses is a queue of pauses, each of which begins when the previous one ends.
-type pauses struct {
-	mu  sync.Mutex
-	end time.Time
-}
-
-// add returns the time until the new pause ends.
-func (p *pauses) add(d time.Duration) time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	d += max(time.Until(p.end), 0)
-	p.end = time.Now().Add(d)
-	return d
 }

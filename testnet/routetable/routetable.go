@@ -32,6 +32,7 @@ func (t *Table) Add(pattern, access, scope string, traits map[string]bool) {
 	p := t.Front.Policy(httptest.NewRequest(method, wildcard.ReplaceAllString(path, "x"), strings.NewReader("{}")))
 	all := map[string]bool{
 		"exempt": p.Exempt, "stream": p.Stream, "long-poll": p.LongPoll > 0, "slow": p.Slow, "local": p.Local,
+		"progress":     p.Progress,
 		"prefers-home": p.PreferHome, "idempotent": p.Idempotent, "no-cors": p.CORS == nil,
 		"uncompressed":                 !p.Compress && method == http.MethodGet,
 		fmt.Sprint("body=", p.MaxBody): p.MaxBody > 0 && method != http.MethodGet,

@@ -46,6 +46,7 @@ func (x *Exchange) admit() (leave func(), err error) {
 	if x.policy.Exempt || x.policy.Stream || x.IsOperator() {
 		return func() {}, nil
 	}
+	x.noteUse()
 	who := x.bearer()
 	if who == "" {
 		who = x.ClientAddress()
@@ -67,6 +68,13 @@ func (x *Exchange) admit() (leave func(), err error) {
 		now := time.Now()
 		pool.leave(who, now.Sub(began), !slow, now)
 	}, nil
+}
+
+// noteUse applies Config.NoteUse. Slow requests include imports and the activities of other servers.
+func (x *Exchange) noteUse() {
+	if note := x.gateway.cfg.NoteUse; note != nil && !x.policy.Slow && !x.policy.Progress && x.policy.LongPoll == 0 {
+		note()
+	}
 }
 
 func tooBusy() error {

@@ -49,6 +49,9 @@ type Config struct {
 	Refuses func(context.Context) bool
 	// Revoked, if not nil, reports whether the node is barred from its cluster. It then serves only probes and metrics.
 	Revoked func() bool
+	// NoteUse, if not nil, is called for each request that background work should yield to: those that are
+	// subject to admission, unless they are slow or poll.
+	NoteUse func()
 	// MaxInFlight limits the requests served at once and, separately, the requests whose bodies are
 	// still being read; 0 means DefaultMaxInFlight. The limit falls while requests take longer than
 	// a second.
@@ -91,6 +94,8 @@ type Policy struct {
 	// Slow requests take long for reasons other than load, so they do not lower the
 	// concurrency limit.
 	Slow bool
+	// Progress marks a request that asks how far background work is, and so must not slow it down.
+	Progress bool
 	// Session makes reads reflect the writes in the request's session token.
 	Session bool
 	// Forward makes an account read its own writes through any node without a session token.

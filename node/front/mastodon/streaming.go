@@ -26,7 +26,7 @@ const (
 )
 
 func (f *Front) streamingRoutes() {
-	f.handle("GET "+streamingPath+"/health", anyone, "", healthy).open()
+	f.handle("GET "+streamingPath+"/health", anyone, "", healthy).open().policy.Exempt = true
 	for _, path := range []string{streamingPath, streamingPath + "/{stream...}"} {
 		rt := f.handle("GET "+path, visitor, "", f.stream) // services/feeds/live checks the scopes
 		rt.policy.Stream, rt.policy.Compress, rt.token = true, false, streamingToken

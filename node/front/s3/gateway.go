@@ -40,6 +40,8 @@ type Config struct {
 	Log      *slog.Logger
 	// MaxConnections is the maximum number of open connections; further ones wait.
 	MaxConnections int
+	// NoteUse, if not nil, is called for each request, so that background work yields.
+	NoteUse func()
 }
 
 // Gateway serves S3.
@@ -62,12 +64,19 @@ func New(cfg Config) *Gateway {
 		CaseSensitive: true, StrictRouting: true, ErrorHandler: g.failed,
 	})
 	g.app.Use(recover.New(), rejectTruncatedBodies, g.keepPrivate, g.serveNoActivities, middlewares.DrainRequestBody(), middlewares.RequestIDs(), middlewares.SetDefaultValues(g.root, Region))
-	g.app.Use(controllers.WrapMiddleware(middlewares.DecodeURL, nil, nil))
+	g.app.Use(g.noteUse, controllers.WrapMiddleware(middlewares.DecodeURL, nil, nil))
 	serve := g.router()
 	for _, path := range []string{"/", "/:bucket", "/:bucket/*"} {
 		g.app.All(path, serve)
 	}
 	return g
+}
+
+func (g *Gateway) noteUse(ctx fiber.Ctx) error {
+	if g.cfg.NoteUse != nil {
+		g.cfg.NoteUse()
+	}
+	return ctx.Next()
 }
 
 // Serve answers requests on a listener until Close is called, which closes it.

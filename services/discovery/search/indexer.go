@@ -37,8 +37,8 @@ type IndexerConfig struct {
 	// Owns reports whether this node owns a partition. Serves reports whether it has also
 	// caught up, so that it answers reads itself.
 	Owns, Serves func(store.Partition) bool
-	// Pace pauses after each step of indexing a whole partition, given when that began. Nil means no pauses.
-	Pace    func(ctx context.Context, began time.Time)
+	// Pace pauses after each step of indexing a whole partition, given how long that took. Nil means no pauses.
+	Pace    func(ctx context.Context, p store.Partition, took time.Duration)
 	Logger  *slog.Logger          // nil means none
 	Metrics prometheus.Registerer // nil means none
 	// Outcome, if not nil, shows whether following the log works.
@@ -93,7 +93,7 @@ func NewIndexer(cfg IndexerConfig) *Indexer {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Pace == nil {
-		cfg.Pace = func(context.Context, time.Time) {}
+		cfg.Pace = func(context.Context, store.Partition, time.Duration) {}
 	}
 	x := &Indexer{
 		cfg: cfg, searchSlots: make(chan struct{}, 2*min(runtime.GOMAXPROCS(0), runtime.NumCPU())), kicked: make(chan struct{}, 1),

@@ -189,7 +189,7 @@ func (x *Indexer) build(ctx context.Context, p store.Partition) error {
 	began := time.Now()
 	step := func(entries []store.Entry, notes map[string][]byte) error {
 		err := x.apply(ctx, entries, notes)
-		x.cfg.Pace(ctx, began)
+		x.cfg.Pace(ctx, p, time.Since(began))
 		began = time.Now()
 		return err
 	}
