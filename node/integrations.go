@@ -34,6 +34,7 @@ func (n *Node) buildIntegrations(c communityParts) (i integrationParts, err erro
 		Rows: n.store, Users: c.users, Posts: c.posts, Graph: c.graph, Lists: c.lists, Filters: c.filters,
 		Media: c.media, Notifications: c.inbox, Jobs: n.jobs, Now: n.deps.Now,
 		Limit: publishing.NewLimit(n.cfg.PostsPerMinute), Federation: c.federation, Dir: n.deps.Uploads,
+		Pace: n.store.Pace,
 	}
 	i.scheduler = n.startOwnJobs(c, i.archives)
 	i.publishing = &publishing.Service{
@@ -52,7 +53,7 @@ func (n *Node) buildIntegrations(c communityParts) (i integrationParts, err erro
 	n.schedule(i.restoring.ExpireTies())
 	i.imports = bulkimport.New(bulkimport.Config{
 		Rows: n.store, Users: c.users, Posts: c.posts, PartitionOf: n.partitionOf, Backlog: n.fanout.Pending,
-		Now: n.deps.Now,
+		Pacer: n.store, Now: n.deps.Now,
 	})
 	i.takeover = &takeover.Service{
 		Rows: n.store, Bulk: i.imports, Files: n.files, Users: c.users, SignOn: c.signOn, OAuth: c.oauth, Push: c.push,

@@ -120,6 +120,8 @@ type Service struct {
 	Federation Federation
 	// Dir holds Mastodon's archives while they are imported; "" means the system's temporary directory.
 	Dir string
+	// Pace is that of store.Pacer, for imports. Nil means no pauses.
+	Pace func(ctx context.Context, took time.Duration)
 }
 
 // The types of lines, in file order.

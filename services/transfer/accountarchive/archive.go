@@ -31,7 +31,7 @@ func (im *importer) importArchive(ctx context.Context, r io.Reader, format strin
 		err = im.archivedProfile(ctx, u)
 	}
 	for i := 0; err == nil && i < len(o.posts); i += batch {
-		im.progress(i, len(o.posts))
+		im.advance(ctx, i, len(o.posts))
 		err = im.archivedPosts(ctx, u, o, o.posts[i:min(i+batch, len(o.posts))])
 	}
 	if err != nil {

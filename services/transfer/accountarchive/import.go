@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 	"unicode/utf8"
 
 	"grapevine/services/platform/sheet"
@@ -45,7 +46,7 @@ func (s *Service) ImportWith(ctx context.Context, r io.Reader, who social.Identi
 	}
 	im := &importer{Service: s, who: who, progress: progress, skips: map[[2]string]int{}, files: map[string]social.Media{}}
 	defer func() { _ = im.endFile(errCutOff) }() // in case the import failed or the file is truncated
-	im.done.Skipped = []social.Skip{}
+	im.done.Skipped, im.stepBegan = []social.Skip{}, time.Now()
 	im.relations = im.newRelations()
 	err = im.read(ctx, bufio.NewReader(r), kind)
 	if err == nil {
@@ -79,7 +80,7 @@ func (im *importer) read(ctx context.Context, raw *bufio.Reader, kind string) er
 	lines := bufio.NewScanner(file)
 	lines.Buffer(make([]byte, 0, 64<<10), MaxLine)
 	for lines.Scan() {
-		im.progress(im.line, 0)
+		im.advance(ctx, im.line, 0)
 		im.line++
 		if err := im.importLine(ctx, lines.Bytes()); err != nil {
 			return err
@@ -116,10 +117,11 @@ type importer struct {
 	done     social.Imported
 	skips    map[[2]string]int // type and reason → index in done.Skipped
 
-	progress func(done, total int)
-	lookups  int       // of accounts and posts on other servers
-	table    *table    // nil unless the file is CSV
-	failures []failure // of table
+	progress  func(done, total int)
+	stepBegan time.Time // when the last pause ended
+	lookups   int       // of accounts and posts on other servers
+	table     *table    // nil unless the file is CSV
+	failures  []failure // of table
 
 	hadNoMutedWords bool   // before the import added some
 	pause           string // of the automatic deletion; "" until the first post
@@ -135,6 +137,19 @@ type importer struct {
 	pendingBookmarks pending[postURL]
 	titled           map[string]string // ids of lists by title, for a list of accounts; nil until needed
 	alreadyScheduled map[string]bool   // by fingerprint; nil until needed
+}
+
+// An import is paced after minStep of work. A step counts for at most maxStep, since a longer one has mostly waited:
+// for the upload, or for another server.
+const minStep, maxStep = 2 * time.Millisecond, 50 * time.Millisecond
+
+// advance is called between items. It reports the progress, and yields to other clients.
+func (im *importer) advance(ctx context.Context, done, total int) {
+	im.progress(done, total)
+	if took := time.Since(im.stepBegan); took >= minStep && im.Pace != nil {
+		im.Pace(ctx, min(took, maxStep))
+		im.stepBegan = time.Now()
+	}
 }
 
 // pending is a batch of items, with their line numbers.

@@ -228,7 +228,7 @@ func (t *table) titleAt(row []string) int {
 func (im *importer) importTable(ctx context.Context, t *table) error {
 	im.table, im.done.Titles = t, t.Titles
 	for i, row := range t.Rows {
-		im.progress(i-im.waiting(), len(t.Rows))
+		im.advance(ctx, i-im.waiting(), len(t.Rows))
 		if im.line = t.Lines[i]; strings.Join(row, "") == "" {
 			continue
 		}

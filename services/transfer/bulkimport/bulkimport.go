@@ -7,7 +7,7 @@
 // unchanged, and deleted data is not restored. A follow or like that has since been undone is
 // created again.
 //
-// An import sends no notifications.
+// An import sends no notifications. While the cluster is in use, it reads and writes in small, paced steps.
 package bulkimport
 
 import (
@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -50,6 +51,7 @@ type Config struct {
 	PartitionOf func(store.Slot) store.Partition
 	// Backlog returns the number of writes whose consequences fan-out has yet to derive.
 	Backlog func() float64
+	Pacer   store.Pacer
 	Now     func() time.Time
 }
 
@@ -58,11 +60,13 @@ type Service struct {
 	Config
 	files   chan struct{}
 	writing *semaphore.Weighted // rows
+	// lastWrite is how long the latest write took, in nanoseconds.
+	lastWrite atomic.Int64
 }
 
 // New returns the service.
 func New(cfg Config) *Service {
-	return &Service{cfg, make(chan struct{}, atOnce), semaphore.NewWeighted(maxWriting)}
+	return &Service{Config: cfg, files: make(chan struct{}, atOnce), writing: semaphore.NewWeighted(maxWriting)}
 }
 
 // Import imports a whole file. Source is the namespace of the file's ids: equal ids from different

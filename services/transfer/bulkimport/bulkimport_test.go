@@ -28,6 +28,7 @@ type world struct {
 	rows  *servicetest.Store
 	users *users.Service
 	posts *posts.Service
+	pacer pacer
 }
 
 // inBubble runs a test in virtual time.
@@ -44,7 +45,9 @@ func newWorld(t *testing.T) *world {
 	w.users, err = users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
 	w.posts = posts.New(posts.Config{Rows: w.rows, Users: w.users})
-	w.Service = bulkimport.New(bulkimport.Config{Rows: w.rows, Users: w.users, Posts: w.posts, PartitionOf: servicetest.PartitionOf, Now: time.Now})
+	w.Service = bulkimport.New(bulkimport.Config{
+		Rows: w.rows, Users: w.users, Posts: w.posts, PartitionOf: servicetest.PartitionOf, Pacer: &w.pacer, Now: time.Now,
+	})
 	return w
 }
 

@@ -39,7 +39,7 @@ type action struct {
 	exists    bool // a row that must be absent already existed
 }
 
-// Write writes groups of mutations without conditions, each in one slot. It slows down while the cluster is busy.
+// Write writes groups of mutations without conditions, each in one slot. It is paced, and waits for busy owners.
 func (s *Service) Write(ctx context.Context, groups [][]store.Mutation) error {
 	actions := make([]*action, len(groups))
 	for i, ms := range groups {
@@ -62,25 +62,27 @@ func (t *importer) write(ctx context.Context, actions []*action) error {
 // one of two imports of a file creates a given row.
 func (s *Service) writeAll(ctx context.Context, actions []*action) error {
 	group, ctx := errgroup.WithContext(ctx)
-	for _, together := range s.pack(actions) {
+	for together := range s.paced(ctx, s.pack(actions)) {
 		var rows int64
 		for _, a := range together {
 			rows = min(rows+int64(len(a.mutations)), maxWriting)
 		}
-		s.yield(ctx)
 		if err := s.writing.Acquire(ctx, rows); err != nil {
 			return cmp.Or(group.Wait(), err)
 		}
 		group.Go(func() error {
 			defer s.writing.Release(rows)
-			return s.writeTogether(ctx, together)
+			began := time.Now()
+			err := s.writeTogether(ctx, together)
+			s.lastWrite.Store(int64(time.Since(began)))
+			return err
 		})
 	}
 	return group.Wait()
 }
 
-// yield waits for fan-out to catch up.
-func (s *Service) yield(ctx context.Context) {
+// awaitFanOut waits for fan-out to catch up.
+func (s *Service) awaitFanOut(ctx context.Context) {
 	const interval = 5 * time.Millisecond
 	for waited := time.Duration(0); s.Backlog != nil && s.Backlog() > maxBacklog && waited < maxPause && ctx.Err() == nil; waited += interval {
 		time.Sleep(interval)
@@ -149,23 +151,33 @@ func (s *Service) writeTogether(ctx context.Context, actions []*action) error {
 	return s.writeTogether(ctx, actions[half:])
 }
 
-// Read returns the rows of keys, in their order. Like Write, it waits for busy owners.
-func (s *Service) Read(ctx context.Context, keys []store.Key) (rows []crdt.Row, err error) {
-	err = withRetry(ctx, func() (err error) {
-		rows, err = s.readNow(ctx, keys)
-		return err
+// Read returns the rows of keys, in their order. Like Write, it is paced, and waits for busy owners.
+func (s *Service) Read(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+	return s.read(ctx, keys, func(some []store.Key) (found []crdt.Row, err error) {
+		err = withRetry(ctx, func() (err error) {
+			found, err = s.Rows.GetMany(ctx, some)
+			return err
+		})
+		return found, err
 	})
-	return rows, err
 }
 
-func (s *Service) readNow(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+// read calls get for some of the keys at a time.
+func (s *Service) read(
+	ctx context.Context, keys []store.Key, get func([]store.Key) ([]crdt.Row, error),
+) ([]crdt.Row, error) {
 	rows := make([]crdt.Row, 0, len(keys))
-	for some := range slices.Chunk(keys, readRows) {
-		found, err := s.Rows.GetMany(ctx, some)
+	for len(keys) > 0 {
+		n, began := min(len(keys), readRows), time.Now()
+		if s.Pacer.InUse() {
+			n = min(n, stepKeys)
+		}
+		found, err := get(keys[:n])
 		if err != nil {
 			return nil, err
 		}
-		rows = append(rows, found...)
+		rows, keys = append(rows, found...), keys[n:]
+		s.Pace(ctx, time.Since(began))
 	}
 	return rows, nil
 }
@@ -184,7 +196,9 @@ func (t *importer) readConfirmed(ctx context.Context, keys []store.Key) ([]crdt.
 			missing, at = append(missing, keys[i]), append(at, i)
 		}
 	}
-	found, err := t.readNow(consistency.Majority(ctx), missing)
+	found, err := t.read(ctx, missing, func(some []store.Key) ([]crdt.Row, error) {
+		return t.Rows.GetMany(consistency.Majority(ctx), some)
+	})
 	if errors.Is(err, store.ErrUnavailable) {
 		return rows, nil // fall back to the first result
 	}

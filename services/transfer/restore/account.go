@@ -97,7 +97,9 @@ func (s *Service) RestoreAccount(ctx context.Context, in social.AccountRestore) 
 	case social.RestoreBegin:
 		out.Notes = append(out.Notes, now.progress.Notes...)
 	case social.RestoreRows:
+		began := time.Now()
 		err = s.restoreRows(ctx, account{Service: s, state: now, User: u}, rows, &out)
+		s.Store.Pace(ctx, time.Since(began)) // the client sends the next rows after the reply
 	case social.RestoreFinish:
 		err = s.write(ctx, schema.Set(schema.Credential(u.ID), schema.Flag(schema.FieldRestoring, false)))
 		s.Log.Info("restored an account from a backup", "account", u.ID, "taken", in.Taken)

@@ -20,6 +20,7 @@ const atOnce = 16
 // Store is the replicated store.
 type Store interface {
 	store.Rows
+	store.Pacer
 	// Restore writes those rows of a backup that do not exist, with their times, and counts them.
 	Restore(ctx context.Context, rows []store.Entry) (restored, copies int, err error)
 	// ScanIndexHeld reads this node's rows of an indexed family.

@@ -17,7 +17,9 @@ import (
 // oneNode is a store that one node holds in full.
 type oneNode struct{ *servicetest.Store }
 
-func (oneNode) Steady() bool { return true }
+func (oneNode) Steady() bool                        { return true }
+func (oneNode) InUse() bool                         { return false }
+func (oneNode) Pace(context.Context, time.Duration) {}
 
 func (s oneNode) Restore(_ context.Context, rows []store.Entry) (int, int, error) {
 	s.Store.Restore(rows...)

@@ -208,9 +208,11 @@ func (s *Service) save(ctx context.Context, t schema.Takeover, further ...store.
 
 // store stores a file as it is. The other server has cleaned it already.
 func (s *Service) store(ctx context.Context, f File, content io.Reader) error {
+	began := time.Now()
 	_, err := s.Files.CreateAs(ctx, f.Medium.ID, content, math.MaxInt64, func(stored files.File) []store.FieldValue {
 		f.Medium.Size = stored.Size - f.Medium.PreviewSize
 		return append(schema.EncodeMedium(f.Medium), f.Fields...)
 	})
+	s.Bulk.Pace(ctx, time.Since(began))
 	return err
 }
