@@ -214,6 +214,7 @@ func parts() []part {
 		{name: "mastodon", run: (*bench).mastodon, compares: true, mixes: true},
 		{name: "sizes", run: (*bench).sizes, compares: true},
 		{name: "posts", run: (*bench).durable, compares: true},
+		{name: "import", run: (*bench).imports, compares: true},
 		{name: "reads", run: (*bench).reads},
 		{name: "extremes", run: (*bench).extremes},
 		{name: "crowd", run: (*bench).crowd},
