@@ -38,6 +38,9 @@ type TrafficConfig struct {
 	Accounts int    // per node; all are readers
 	Follows  int    // of each account
 	Dir      string // for temporary files
+	// WarmUp is how long the mixture runs before it is counted, without a pause, so that the count is of the steady
+	// state. If it is 0, the count begins with idle nodes and ends when they are idle again, like that of each kind.
+	WarmUp time.Duration
 }
 
 // Traffic is what one request causes on average, including all work that follows its reply and
@@ -57,11 +60,15 @@ type Traffic struct {
 const (
 	idleRow     = "idle (a node, a second)"
 	mixtureRow  = "ordinary mixture"
+	steadyRow   = "ordinary mixture, steady"
 	warmHomeRow = "home, warm"
 )
 
 // aftermath is how long a write keeps causing messages.
 const aftermath = reviewTime + 2*time.Second
+
+// LeastWarmUp is the shortest TrafficConfig.WarmUp after which all the work that follows a write is in the count.
+const LeastWarmUp = aftermath
 
 // CountTraffic counts on a new cluster of one size. It must be called in a testing/synctest bubble.
 func CountTraffic(ctx context.Context, cfg TrafficConfig, nodes int) (all []Traffic, err error) {
@@ -85,6 +92,9 @@ func CountTraffic(ctx context.Context, cfg TrafficConfig, nodes int) (all []Traf
 		warm, counted []plannedRequest
 	}
 	runs := []run{{mixtureRow, m.draw(cfg.Requests/4, kinds...), m.draw(cfg.Requests, kinds...)}, {warmHomeRow, slices.Concat(pages, pages), pages}}
+	if cfg.WarmUp > 0 {
+		runs[0].what, runs[0].warm = steadyRow, m.draw(int(cfg.WarmUp.Seconds()*float64(cfg.Rate)), kinds...)
+	}
 	for _, k := range kinds {
 		if cfg.Kinds {
 			runs = append(runs, run{k.name, nil, m.draw(cfg.Requests/10, k)})
@@ -98,19 +108,33 @@ func CountTraffic(ctx context.Context, cfg TrafficConfig, nodes int) (all []Traf
 			time.Sleep(aftermath)
 		}
 		c.net.ResetTraffic()
+		began := time.Now()
 		trips, err := m.send(r.counted)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", r.what, err)
 		}
-		if r.what == warmHomeRow { // reads leave no work behind
-			all = append(all, m.traffic(r.what, c.volumes(), nil, float64(len(trips)), trips))
-			time.Sleep(aftermath)
-			continue
-		}
+		sent, anyway := c.volumes(), during(time.Since(began), idle)
 		time.Sleep(aftermath)
-		all = append(all, m.traffic(r.what, c.volumes(), idle, float64(len(trips)), trips))
+		switch r.what {
+		case steadyRow: // the work that the warm-up left behind stands for that of the last requests
+		case warmHomeRow: // reads leave no work behind
+			anyway = nil
+		default:
+			sent, anyway = c.volumes(), idle
+		}
+		all = append(all, m.traffic(r.what, sent, anyway, float64(len(trips)), trips))
 	}
 	return all, nil
+}
+
+// during scales what idle nodes send in the period aftermath to another period.
+func during(period time.Duration, idle map[string]simnet.Volume) map[string]simnet.Volume {
+	scaled := map[string]simnet.Volume{}
+	for protocol, v := range idle {
+		share := period.Seconds() / aftermath.Seconds()
+		scaled[protocol] = simnet.Volume{Messages: int64(share * float64(v.Messages)), Bytes: int64(share * float64(v.Bytes))}
+	}
+	return scaled
 }
 
 // meter sends requests to a simulated cluster.
@@ -245,7 +269,7 @@ func (m *meter) traffic(what string, sent, idle map[string]simnet.Volume, n floa
 // PrintTraffic writes a human-readable table.
 func PrintTraffic(w io.Writer, all []Traffic) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NODES\tREQUEST\tMESSAGES\tBYTES\tROUND TRIPS\tAT MOST\tMESSAGES BY PROTOCOL")
+	fmt.Fprintln(table, "NODES\tREQUEST\tMESSAGES\tBYTES\tROUND TRIPS\tLONGEST\tMESSAGES BY PROTOCOL")
 	for _, t := range all {
 		var parts []string
 		for _, protocol := range slices.Sorted(maps.Keys(t.ByProtocol)) {
@@ -253,8 +277,9 @@ func PrintTraffic(w io.Writer, all []Traffic) error {
 				parts = append(parts, fmt.Sprintf("%s %.2f", strings.TrimPrefix(protocol, "replica/"), n))
 			}
 		}
-		fmt.Fprintf(table, "%d\t%s\t%.2f\t%.0f\t%.2f\t%.1f\t%s\n",
-			t.Nodes, t.What, t.Messages, t.Bytes, t.RoundTrips, t.MostRoundTrips, strings.Join(parts, ", "))
+		longest := time.Duration(t.MostRoundTrips * float64(2*linkDelay))
+		fmt.Fprintf(table, "%d\t%s\t%.2f\t%.0f\t%.2f\t%s\t%s\n",
+			t.Nodes, t.What, t.Messages, t.Bytes, t.RoundTrips, longest, strings.Join(parts, ", "))
 	}
 	return table.Flush()
 }
