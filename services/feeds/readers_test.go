@@ -13,6 +13,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/watermark"
 	"grapevine/testnet/simcluster"
 )
 
@@ -63,6 +64,25 @@ func TestAnAppThatPollsMissesNoPost(t *testing.T) {
 			newest, shown = page.Prev, shown+len(page.Items)
 		}
 		s.Equal("300", shown)
+	})
+}
+
+// The write stands for one on a stalled disk, whose mention would come long after a later one.
+func TestAnAppThatHasWrittenMissesNoNotificationBehindASlowWrite(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		s.Post(0, ada, "now there is a session")
+		s.Expect(http.StatusOK, 0, ada, "GET", "/v1/timelines/home", nil, nil)
+		slow := s.Nodes[2].Store().Watermarks().Begin(watermark.Writing)
+		s.Post(1, bob, "@ada hello")
+		time.Sleep(time.Second)
+		began := time.Now()
+		if shown, _ := inboxOf(s, 0, ada, ""); len(shown) > 0 || time.Since(began) > 300*time.Millisecond {
+			s.T.Errorf("after %s, the page has %q although an earlier write has not ended", time.Since(began), shown)
+		}
+		slow.End()
+		expectNotifications(s, ada, "mention 1*")
 	})
 }
 

@@ -36,9 +36,18 @@ func (s *Service) inbox(ctx context.Context, who social.Identity, unreadOnly boo
 
 // inboxBelow is inbox up to a watermark.
 func (s *Service) inboxBelow(ctx context.Context, who social.Identity, unreadOnly bool, polled paging.Polled) ([]entry, error) {
+	// Accepting a sender changes only the filtered notifications, so no other is worth a wait.
+	filtered := map[string]bool{}
+	polled.MayBeTouched = func(id string) bool { return filtered[id] }
 	rows, err := paging.BelowWatermark(ctx, polled, func(e store.Entry) string { return schema.Other(e.Key) }, "", true, social.MaxNotifications,
 		func(after string, limit int) ([]store.Entry, error) {
-			return s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, after, true, limit))
+			rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, after, true, limit))
+			for _, e := range rows {
+				if schema.IsSet(e.Row, schema.FieldFiltered) {
+					filtered[schema.Other(e.Key)] = true
+				}
+			}
+			return rows, err
 		})
 	if err != nil {
 		return nil, fmt.Errorf("read notifications of %s: %w", who.User, err)

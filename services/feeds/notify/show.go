@@ -28,7 +28,7 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 		return none, err
 	}
 	polled := paging.Polled{Watermarks: s.watermarks, Depth: watermark.Notifications}
-	if s.watermarks.IsNear() { // the session may have acted on a new one, such as by accepting its sender
+	if s.watermarks.IsNear() { // the session may have accepted the sender of a new one
 		polled.PartitionOf = s.partitionOf
 	}
 	polled.AwaitCursor(ctx, pageReq.Cursor)

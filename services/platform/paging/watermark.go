@@ -28,13 +28,19 @@ type Polled struct {
 	Reader string
 	// PartitionOf, if not nil, has the same effect on the items that the session may have written.
 	PartitionOf func(store.Slot) store.Partition
+	// MayBeTouched, if not nil, limits those to the scanned items for which it reports true.
+	MayBeTouched func(id string) bool
 }
 
 // requires reports whether a request must be shown an item.
 func (p Polled) requires(r *store.Request, id string) bool {
 	slot, _ := social.SlotOf(id)
 	own, isMember := social.SlotOf(p.Reader)
-	return r.Consistency == store.Quorum || isMember && slot == own || p.PartitionOf != nil && len(r.Needs(p.PartitionOf(store.Slot(slot)))) > 0
+	if r.Consistency == store.Quorum || isMember && slot == own {
+		return true
+	}
+	inSession := p.PartitionOf != nil && len(r.Needs(p.PartitionOf(store.Slot(slot)))) > 0
+	return inSession && (p.MayBeTouched == nil || p.MayBeTouched(id))
 }
 
 // mayRequire reports whether a request may have written an item.
