@@ -46,7 +46,7 @@ func (cs *changeStream) openStream(isNewDisk bool) (err error) {
 	cs.cache = must(rowcache.New(cmp.Or(cs.cfg.CacheBytes, defaultCacheBytes)))
 	cs.subscriber = stream.NewSubscriber(stream.Config{
 		Cluster: streamHost{cs}, Gossip: cs.cfg.Broadcaster, Cache: cs.cache,
-		Cached: cs.cfg.Cached, Invalidate: cs.cfg.Invalidate, Listener: cs.cfg.Listener,
+		Cached: cs.cfg.Cached, Invalidate: cs.cfg.Invalidate, Listener: cs.cfg.Listener, Heard: cs.watermarks.Heard,
 		Spawn: func(fn func(context.Context)) { cs.spawn(func() { fn(cs.ctx) }) },
 	})
 	// Only the applier appends, and Close is waiting for it.
@@ -131,6 +131,16 @@ func (h streamHost) Stores(p store.Partition) bool           { return h.stores(p
 func (h streamHost) Serves(p store.Partition) bool           { return h.copies.serves(p) }
 func (h streamHost) Vector(p store.Partition) *causal.Vector { return h.partitions[p].snapshot() }
 func (h streamHost) Patience() time.Duration                 { return probeFactor * h.cfg.Router.HedgeAfter(OpRead) }
+
+func (h streamHost) Now() time.Time { return h.cfg.Now() }
+
+// Work sends none while the previous release may run, which cannot read a batch that has it.
+func (h streamHost) Work() (watermark.Update, bool) {
+	if !h.cfg.Finalized() {
+		return watermark.Update{}, false
+	}
+	return h.watermarks.Update(), true
+}
 
 func (h streamHost) Offers(p store.Partition) bool {
 	return h.copies.serves(p) && !h.net.membership.Redirects()

@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 	"time"
 
@@ -36,43 +37,43 @@ func (cs *changeStream) handleWatermark(
 // silenceTime is how long a peer that has not sent its report in time, or is not serving, is not asked.
 const silenceTime = 2 * time.Second
 
-// runWatermarks asks all reachable peers in each round, since edge nodes choose IDs too.
 func (cs *changeStream) runWatermarks() {
-	var mu sync.Mutex
-	silent := map[p2p.NodeID]time.Time{}
-	cs.watermarks.Run(cs.ctx, func(ctx context.Context, since int64) (round watermark.Round) {
-		var calls sync.WaitGroup
-		defer calls.Wait()
-		mu.Lock()
-		defer mu.Unlock()
-		place := cs.Ring()
-		for _, m := range cs.cfg.Members.Members() {
-			if place == nil || m.ID == cs.cfg.Self || !cs.net.alive(m.ID) || time.Since(silent[m.ID]) < silenceTime {
-				continue
-			}
-			round.CrossesZones = round.CrossesZones || m.Edge || cs.cfg.Edge || place.Zone(m.ID) != cs.cfg.Zone
-			calls.Go(func() {
-				began := time.Now()
-				report, err := cs.askReport(ctx, m.ID, since)
-				mu.Lock()
-				defer mu.Unlock()
-				if delete(silent, m.ID); err == nil {
-					round.Reports = append(round.Reports, report)
-				} else if time.Since(began) >= readAttempt || errors.Is(err, wire.ErrNotServing) {
-					silent[m.ID] = time.Now()
-				}
-			})
-		}
-		return round
-	})
+	cs.watermarks.Run(cs.ctx, &reporters{changeStream: cs, silent: map[p2p.NodeID]time.Time{}})
 }
 
-func (cs *changeStream) askReport(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {
+// reporters implements watermark.Cluster.
+type reporters struct {
+	*changeStream
+	mu     sync.Mutex
+	silent map[p2p.NodeID]time.Time
+}
+
+// Peers includes edge nodes, since they choose IDs too.
+func (r *reporters) Peers() (peers []watermark.Peer) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.silent, func(_ p2p.NodeID, since time.Time) bool { return time.Since(since) >= silenceTime })
+	place := r.Ring()
+	for _, m := range r.cfg.Members.Members() {
+		if place != nil && m.ID != r.cfg.Self && r.net.alive(m.ID) && r.silent[m.ID].IsZero() {
+			distant := m.Edge || r.cfg.Edge || place.Zone(m.ID) != r.cfg.Zone
+			peers = append(peers, watermark.Peer{ID: m.ID, Distant: distant})
+		}
+	}
+	return peers
+}
+
+func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {
 	var reply watermarkReply
-	request := watermarkRequest{since, cs.subscriber.Position(peer)}
-	err := cs.net.attempt(ctx, peer, protoWatermark, request, &reply)
-	if err == nil && cs.subscriber.Follows(peer) {
-		_, err = cs.subscriber.HandleDeliver(ctx, peer, reply.Changes)
+	began, request := time.Now(), watermarkRequest{since, r.subscriber.Position(peer)}
+	err := r.net.attempt(ctx, peer, protoWatermark, request, &reply)
+	if err == nil && r.subscriber.Follows(peer) {
+		_, err = r.subscriber.HandleDeliver(ctx, peer, reply.Changes)
+	}
+	if err != nil && (time.Since(began) >= readAttempt || errors.Is(err, wire.ErrNotServing)) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.silent[peer] = time.Now()
 	}
 	return reply.Report, err
 }

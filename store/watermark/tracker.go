@@ -4,7 +4,6 @@
 package watermark
 
 import (
-	"bytes"
 	"encoding/binary"
 	"sync"
 	"time"
@@ -34,9 +33,10 @@ type Tracker struct {
 	now     func() time.Time
 	started time.Time // only its monotonic reading is used
 
-	mu     sync.Mutex
-	spans  [stages][]*Span // by start
-	unread *Span           // of the commits that fan-out has not read
+	mu      sync.Mutex
+	spans   [stages][]*Span // by start
+	unread  *Span           // of the commits that fan-out has not read
+	updated time.Duration   // the time of the last Update, since the Tracker started
 }
 
 // NewTracker returns a Tracker for the clock that IDs are made from.
@@ -128,7 +128,12 @@ type Report struct {
 func (t *Tracker) Report(since int64) Report {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r, now := Report{At: t.now().UnixMicro()}, time.Since(t.started)
+	return t.report(t.now().UnixMicro(), time.Since(t.started), since)
+}
+
+// report is Report at a moment on both clocks. The caller holds mu.
+func (t *Tracker) report(at int64, now time.Duration, since int64) Report {
+	r := Report{At: at}
 	for stage, all := range t.spans {
 		outlasts := max(r.At-since, 0) // a Span that ends within an earlier one says nothing new
 		for _, s := range all {
@@ -144,34 +149,21 @@ func (t *Tracker) Report(since int64) Report {
 	return r
 }
 
-// doneBy returns a time such that, on all nodes, the work of a stage that began earlier had ended at another.
-func doneBy(reports []Report, stage Stage, at int64) int64 {
-	earliest := at
-	for _, r := range reports {
-		for spans := bytes.NewReader(r.Spans[stage]); spans.Len() > 0; {
-			began, _ := binary.ReadVarint(spans) // a wrong one delays items by at most the Horizon
-			if ended, err := binary.ReadVarint(spans); err == nil && r.At-ended > at {
-				earliest = min(earliest, r.At-began)
-				break
-			}
-		}
-	}
-	return earliest
+// Update is a Report that a node sends unasked. It continues the previous one.
+type Update struct {
+	_      struct{} `cbor:",toarray"`
+	Report Report
+	Since  int64 // as for Tracker.Report
+	// Next is how much later a busy node sends its next Update, if it has changes by then. It is 0 for other nodes.
+	Next time.Duration
 }
 
-// combine returns the watermarks that follow from the reports of all nodes. It follows an item's way backwards.
-func combine(reports []Report) (marks [depths]int64) {
-	at := reports[0].At
-	for _, r := range reports {
-		at = min(at, r.At)
-	}
-	for depth := range marks {
-		at = doneBy(reports, Replicating, at)
-		marks[depth] = doneBy(reports, Writing, at)
-		if Depth(depth) == Notifications {
-			marks[depth] = min(marks[depth], doneBy(reports, Closing, at))
-		}
-		at = doneBy(reports, Deriving, at)
-	}
-	return marks
+// Update returns the work that had not ended at the last call.
+func (t *Tracker) Update() Update {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	at, now := t.now().UnixMicro(), time.Since(t.started)
+	since := at - (now - t.updated).Microseconds() - 2 // all three times are rounded
+	t.updated = now
+	return Update{Report: t.report(at, now, since), Since: since}
 }

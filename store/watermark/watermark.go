@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/time/rate"
+	"grapevine/p2p"
 )
 
 // Depth is the number of times that fan-out runs before an item is in its list.
@@ -20,50 +20,45 @@ const (
 )
 
 const (
-	// A round costs a call to each peer, counted as minCalls to maxCalls. Readers wait for rounds until callBurst are
-	// used up. Then there is one call per callInterval, and so a round every 200 ms to 1 s, and readers do not wait.
-	minCalls, maxCalls      = 4, 20
-	callInterval, callBurst = 50 * time.Millisecond, 128
-	// Readers that require an item wait even then. Their rounds have a higher limit, or a busy node
-	// would make one after another. A round counts as at most maxUrgentCalls, or it would come too late.
-	urgentInterval, maxUrgentCalls = 20 * time.Millisecond, 25
 	// A reader waits for at most shortWait, or for longWait if it requires an item.
 	shortWait, longWait = 250 * time.Millisecond, 2 * time.Second
-	// nearRound is the longest round for which readers wait although it involves another zone.
-	nearRound = 20 * time.Millisecond
 	// usualDelay is how long each Depth is assumed to take while no round is recent.
 	usualDelay = time.Second
 	// recent is longer than a round takes when a node fails during it.
 	recent = 2 * time.Second
 )
 
-// Round is the result of asking the reachable peers for their reports.
-type Round struct {
-	Reports []Report
-	// CrossesZones means that one of them is in another zone.
-	CrossesZones bool
-}
-
 // Watermarks has the watermarks of one node. It asks other nodes only while its readers meet new items. It is
 // safe for concurrent use.
 type Watermarks struct {
 	*Tracker
-	pace           *rate.Limiter
-	wanted, urgent chan struct{} // ask for a round in its turn, or at once
+	changed chan struct{} // wakes Run
 
 	mu         sync.Mutex
 	marks      [depths]time.Time
-	lastRound  time.Time // monotonic, like lastWanted
+	peers      map[p2p.NodeID]*peer
+	waiting    map[*reader]struct{}
+	wanted     [depths]time.Time // the watermarks that readers needed, and did not wait for
+	budget     budget
+	lastRound  time.Time // when all peers had last been asked or heard from; monotonic, like lastWanted
 	lastWanted time.Time
-	next       chan struct{} // closed when a round ends
-	alone, far bool          // in the last round
+	alone, far bool // in the last round
+}
+
+// reader waits for a watermark.
+type reader struct {
+	depth  Depth
+	mark   time.Time
+	passed chan struct{}
+	retry  time.Time // when it needs a round; monotonic
+	pause  time.Duration
 }
 
 // New returns Watermarks that advance while Run is running.
 func New(now func() time.Time) *Watermarks {
 	return &Watermarks{
-		Tracker: NewTracker(now), pace: rate.NewLimiter(rate.Every(callInterval), callBurst),
-		wanted: make(chan struct{}, 1), urgent: make(chan struct{}, 1), next: make(chan struct{}),
+		Tracker: NewTracker(now), changed: make(chan struct{}, 1), budget: newBudget(),
+		peers: map[p2p.NodeID]*peer{}, waiting: map[*reader]struct{}{},
 	}
 }
 
@@ -114,73 +109,48 @@ func (w *Watermarks) Await(ctx context.Context, d Depth, item time.Time, require
 	if required {
 		patience = longWait
 	}
-	deadline := time.Now().Add(patience)
-	for pause := time.Duration(0); ; pause = min(2*pause+time.Millisecond, 50*time.Millisecond) {
-		next := w.want(d, item, required)
-		// IDs of the item's own millisecond can sort below it, so that must have passed.
-		wait := max(pause, item.Add(time.Millisecond).Sub(w.now()))
-		if next == nil || wait >= time.Until(deadline) || !sleep(ctx, wait, nil) {
-			break
-		}
-		signal(w.urgent)
-		sleep(ctx, time.Until(deadline), next)
+	// IDs of the item's own millisecond can sort below it, so that must have passed.
+	mark := item.Truncate(time.Millisecond).Add(time.Millisecond)
+	r := w.want(d, mark, patience, required)
+	if r != nil {
+		sleep(ctx, patience, r.passed)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if time.Since(w.lastRound) > recent {
+	delete(w.waiting, r)
+	if w.marks[d].Before(mark) && time.Since(w.lastRound) > recent {
 		return w.raise(d, w.now().Add(-time.Duration(d+1)*usualDelay))
 	}
 	return w.raise(d, time.Time{})
 }
 
-// want returns the round that a reader should wait for, or nil.
-func (w *Watermarks) want(d Depth, item time.Time, required bool) <-chan struct{} {
+// want tells Run that a reader needs a watermark. It returns nil if the reader should not wait.
+func (w *Watermarks) want(d Depth, mark time.Time, patience time.Duration, required bool) *reader {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.raise(d, time.Time{}).After(item) {
+	if !w.raise(d, time.Time{}).Before(mark) {
 		return nil
 	}
-	if w.lastWanted = time.Now(); required || w.alone && d == Posts || !w.far && w.pace.Tokens() > maxCalls+minCalls {
-		return w.next
+	w.lastWanted = time.Now()
+	ahead := mark.Sub(w.now())
+	if ahead < patience && (required || w.alone && d == Posts || !w.far && w.budget.isQuiet()) {
+		r := &reader{depth: d, mark: mark, passed: make(chan struct{}), retry: time.Now().Add(ahead)}
+		w.waiting[r] = struct{}{}
+		signal(w.changed)
+		return r
 	}
-	signal(w.wanted)
+	if !w.wanted[d].After(w.marks[d]) { // or Run knows already
+		signal(w.changed)
+	}
+	w.wanted[d] = later(w.wanted[d], mark.Add(-max(ahead, 0)))
 	return nil
 }
 
-// Run makes rounds until ctx ends. ask passes its time to the peers' Tracker.Report. When it returns, this
-// node's caches must have all that the peers had committed when they reported.
-func (w *Watermarks) Run(ctx context.Context, ask func(ctx context.Context, since int64) Round) {
-	limit := rate.NewLimiter(rate.Every(urgentInterval), callBurst)
-	for began, calls := (time.Time{}), 0; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-w.urgent:
-		case <-w.wanted:
-			sleep(ctx, time.Duration(calls)*callInterval-time.Since(began), w.urgent)
-		}
-		began = time.Now()
-		since := w.Current(depths - 1).UnixMicro()
-		round := ask(ctx, since)
-		calls = min(max(len(round.Reports), minCalls), maxCalls)
-		w.pace.AllowN(time.Now(), calls)
-		w.advance(round, combine(append(round.Reports, w.Report(since))), time.Since(began))
-		sleep(ctx, limit.ReserveN(began, min(len(round.Reports), maxUrgentCalls)).Delay(), nil)
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
 	}
-}
-
-func (w *Watermarks) advance(round Round, marks [depths]int64, took time.Duration) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for d := range depths {
-		w.raise(d, time.UnixMicro(marks[d]))
-	}
-	w.lastRound, w.alone, w.far = time.Now(), len(round.Reports) == 0, round.CrossesZones && took > nearRound
-	if w.far && time.Since(w.lastWanted) < Horizon {
-		signal(w.wanted) // the next reader will not wait either
-	}
-	close(w.next)
-	w.next = make(chan struct{})
+	return a
 }
 
 func signal(c chan<- struct{}) {

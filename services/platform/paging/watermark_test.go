@@ -1,7 +1,6 @@
 package paging_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -14,6 +13,11 @@ import (
 	"grapevine/store/watermark"
 )
 
+// alone is a cluster of one node.
+type alone struct{ watermark.Cluster }
+
+func (alone) Peers() []watermark.Peer { return nil }
+
 // The watermark is stuck, and others have added items on both sides of the reader's own.
 func TestAPageNeverHoldsBackTheReadersOwnItem(t *testing.T) {
 	const limit, own, other = 20, 1, 2
@@ -22,8 +26,7 @@ func TestAPageNeverHoldsBackTheReadersOwnItem(t *testing.T) {
 			t.Run(fmt.Sprintf("older=%t/around=%d", older, around), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					marks := watermark.New(time.Now)
-					alone := func(context.Context, int64) watermark.Round { return watermark.Round{} }
-					go marks.Run(t.Context(), alone)
+					go marks.Run(t.Context(), alone{})
 					var ids []string
 					add := func(slot uint16, n int) {
 						for range n {

@@ -4,12 +4,15 @@ import (
 	"encoding/binary"
 	"time"
 
+	"github.com/fxamacker/cbor/v2"
+
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
+	"grapevine/store/watermark"
 )
 
 // topicOf returns the topic on which a node publishes. Its name has the version of Batch.
@@ -37,6 +40,24 @@ type Batch struct {
 	Part  Part
 	Epoch uint64        // see Publisher.epoch
 	At    time.Duration // on the Publisher's monotonic clock
+}
+
+// encodeBatch returns the message on a topic: a batch, followed by the source's work unless that is nil.
+func encodeBatch(b Batch, work *watermark.Update) ([]byte, error) {
+	message, err := cbor.Marshal(b)
+	if err != nil || work == nil {
+		return message, err
+	}
+	rest, err := cbor.Marshal(work)
+	return append(message, rest...), err
+}
+
+func decodeBatch(message []byte) (b Batch, work *watermark.Update, err error) {
+	rest, err := cbor.UnmarshalFirst(message, &b)
+	if err == nil && len(rest) > 0 {
+		_, err = cbor.UnmarshalFirst(rest, &work)
+	}
+	return b, work, err
 }
 
 // Group is the rows of one family in one slot.

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fxamacker/cbor/v2"
 	"golang.org/x/time/rate"
 
 	"grapevine/crdt/causal"
@@ -16,6 +15,7 @@ import (
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
+	"grapevine/store/watermark"
 )
 
 const (
@@ -26,9 +26,12 @@ const (
 	// Changes are published at once, until batchBurst batches have been sent in quick succession. Then
 	// there is one every batchInterval, or as soon as it has fullBatch bytes.
 	batchInterval, batchBurst, fullBatch = 200 * time.Millisecond, 16, 128 << 10
-	// A batch goes to every subscriber. With many, the interval is intervalEach for each, so that a node's rate of messages does
-	// not grow with the cluster. It stays short enough for the batches to extend the leases.
-	intervalEach, maxInterval = 10 * time.Millisecond, LeaseTime / 2
+	// A batch goes to every subscriber. With many, the interval is intervalEach for each, so that a node's rate of
+	// messages does not grow with the cluster. It stays short enough for the batches to extend the leases. It grows
+	// by intervalStep, so that sources with about as many subscribers have the same.
+	intervalEach, intervalStep, maxInterval = 5 * time.Millisecond, 50 * time.Millisecond, LeaseTime / 2
+	// For the same reason a burst has at most burstMessages, but at least minBurst batches.
+	burstMessages, minBurst = 192, 2
 	// maxLag is how many bytes of the log a subscriber can miss and still catch up.
 	maxLag = 512 << 10
 	// idleTime is how long a partition is published after the last renewal that named it.
@@ -49,6 +52,10 @@ type Node interface {
 	Await(context.Context, []wire.PartitionDemand) error
 	// Deliver calls a peer's Subscriber.HandleDeliver.
 	Deliver(context.Context, p2p.NodeID, Part) error
+	// Now returns the cluster's time.
+	Now() time.Time
+	// Work returns this node's work since the last call, or false if batches must not have it.
+	Work() (watermark.Update, bool)
 }
 
 // Publisher publishes the changes of the partitions that peers subscribe to. Its work does not depend on
@@ -181,7 +188,8 @@ func (pub *Publisher) After(at Position) Part {
 // run publishes batches until the log has no more. Subscribers recover a lost one by a renewal.
 func (pub *Publisher) run(ctx context.Context) {
 	for more := true; more && pub.awaitTurn(ctx); {
-		message, err := cbor.Marshal(pub.nextBatch())
+		work := pub.work() // first, so that the batch has all that it reports as done
+		message, err := encodeBatch(pub.nextBatch(), work)
 		if err == nil {
 			_ = pub.topic.Publish(ctx, message)
 		}
@@ -192,20 +200,47 @@ func (pub *Publisher) run(ctx context.Context) {
 	}
 }
 
+// work returns what the next batch says about this node's work, or nil.
+func (pub *Publisher) work() *watermark.Update {
+	work, ok := pub.node.Work()
+	if !ok {
+		return nil
+	}
+	work.Next = pub.untilTurn()
+	return &work
+}
+
 // awaitTurn waits until the next batch is due, and reports false if ctx ends first.
 func (pub *Publisher) awaitTurn(ctx context.Context) bool {
-	turn := pub.pace.Reserve()
-	if wait := turn.Delay(); wait > 0 {
+	if wait := pub.untilTurn(); wait > 0 {
 		due := time.NewTimer(wait)
 		defer due.Stop()
 		select {
 		case <-due.C:
 		case <-pub.full:
-			turn.Cancel()
+			return true
 		case <-ctx.Done():
 		}
 	}
+	pub.pace.Reserve()
 	return ctx.Err() == nil
+}
+
+// untilTurn returns how long a batch must wait. All busy sources publish at the same times, the multiples of their
+// interval, because a watermark is only as recent as the oldest of their batches.
+func (pub *Publisher) untilTurn() time.Duration {
+	if pub.pace.Tokens() >= 1 {
+		return 0
+	}
+	pub.mu.Lock()
+	defer pub.mu.Unlock()
+	now, interval := pub.node.Now(), pub.interval()
+	return now.Truncate(interval).Add(interval).Sub(now)
+}
+
+// interval returns the time between the batches of a busy source. The caller holds mu.
+func (pub *Publisher) interval() time.Duration {
+	return min(max(batchInterval, (intervalEach*time.Duration(len(pub.leases))).Round(intervalStep)), maxInterval)
 }
 
 // nextBatch takes the unsent records. The batch vouches for all published partitions, so those that this
@@ -224,7 +259,8 @@ func (pub *Publisher) nextBatch() Batch {
 			l.end = now.Add(LeaseTime)
 		}
 	}
-	pub.pace.SetLimit(rate.Every(min(max(batchInterval, intervalEach*time.Duration(len(pub.leases))), maxInterval)))
+	pub.pace.SetLimit(rate.Every(pub.interval()))
+	pub.pace.SetBurst(min(max(burstMessages/max(len(pub.leases), 1), minBurst), batchBurst))
 	part := pub.since(pub.sent)
 	pub.lastBatch, pub.sent = part.From, part.end()
 	return Batch{Part: part, Epoch: pub.epoch, At: now.Sub(pub.started)}

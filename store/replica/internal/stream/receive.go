@@ -3,8 +3,6 @@ package stream
 import (
 	"context"
 
-	"github.com/fxamacker/cbor/v2"
-
 	"grapevine/crdt"
 	"grapevine/p2p"
 	"grapevine/store"
@@ -13,8 +11,8 @@ import (
 
 // receive applies a published batch, which extends the lease. After a gap, a renewal fetches what is missing.
 func (s *Subscriber) receive(from *source, message []byte) {
-	var b Batch
-	if cbor.Unmarshal(message, &b) != nil {
+	b, work, err := decodeBatch(message)
+	if err != nil {
 		return // the next batch shows the gap
 	}
 	from.applying.Lock()
@@ -29,6 +27,9 @@ func (s *Subscriber) receive(from *source, message []byte) {
 			s.renewalAfter(from, s.clock.Load())
 		}
 		return
+	}
+	if work != nil && b.Epoch == from.renewed.Epoch { // in another epoch, the batch may lack a cached partition
+		s.cfg.Heard(from.node, *work)
 	}
 	// The source answered the renewal after it was asked for, and made the batch this much later. So
 	// neither a delay nor a difference between the clocks can make the lease too long.

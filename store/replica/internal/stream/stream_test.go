@@ -17,6 +17,7 @@ import (
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 	"grapevine/store/rowcache"
+	"grapevine/store/watermark"
 )
 
 // pair is a Subscriber and the Publisher of the only owner, which call each other directly. It
@@ -34,9 +35,19 @@ type pair struct {
 	receive func(p2p.NodeID, []byte) // the subscriber's end of the topic
 	lost    [][]byte                 // batches that were published while losing was set
 
+	work  *watermark.Tracker // the owner's
+	heard []heardWork
+
+	beforeFinalizing            atomic.Bool
 	losing, unreachable, behind atomic.Bool
 	renewals                    atomic.Int32
 	delay                       atomic.Int64 // of renewals
+}
+
+// heardWork is what the subscriber has passed on, and the value of key in its cache at that moment.
+type heardWork struct {
+	watermark.Update
+	cached string
 }
 
 var key = store.Key{Slot: 1, Family: 2, Sort: "k"}
@@ -47,6 +58,7 @@ func withPair(t *testing.T, test func(*testing.T, *pair)) {
 		view := ring.NewView(ring.Cluster{ID: "test", Copies: 1})
 		view.Set(ring.Member{Node: "owner", Replica: 1, State: ring.Active, Weight: 100, Epoch: 1})
 		p := &pair{t: t, ring: ring.New(view), rows: map[store.Key]crdt.Row{}, vector: causal.NewVector()}
+		p.work = watermark.NewTracker(time.Now)
 		var running sync.WaitGroup
 		defer running.Wait()
 		spawn := func(fn func(context.Context)) { running.Go(func() { fn(t.Context()) }) }
@@ -58,7 +70,7 @@ func withPair(t *testing.T, test func(*testing.T, *pair)) {
 			t.Fatal(err)
 		}
 		p.subscriber = NewSubscriber(Config{
-			Cluster: p, Gossip: p, Listener: func(store.Event) {}, Cache: cache, Spawn: spawn,
+			Cluster: p, Gossip: p, Listener: func(store.Event) {}, Cache: cache, Spawn: spawn, Heard: p.hear,
 			Cached: func(store.Family) bool { return true }, Invalidate: func([]store.Key) {},
 		})
 		p.subscriber.SetPartitions(p.ring.Partitions())
@@ -85,6 +97,17 @@ func (p *pair) Patience() time.Duration                             { return 100
 func (p *pair) Await(context.Context, []wire.PartitionDemand) error { return nil }
 func (p *pair) Get(k store.Key) (crdt.Row, error)                   { return p.rows[k], nil }
 func (p *pair) Count(store.Range) (int, error)                      { return len(p.rows), nil }
+
+func (p *pair) Now() time.Time                 { return time.Now() }
+func (p *pair) Work() (watermark.Update, bool) { return p.work.Update(), !p.beforeFinalizing.Load() }
+
+func (p *pair) hear(_ p2p.NodeID, u watermark.Update) {
+	a, _ := p.subscriber.Answer(store.RowRead(key))
+	birth, _ := a.Row.Last()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.heard = append(p.heard, heardWork{u, string(birth.Value)})
+}
 
 func (p *pair) Scan(store.Range) ([]store.Entry, error) {
 	return []store.Entry{{Key: key, Row: p.rows[key]}}, nil

@@ -16,6 +16,7 @@ import (
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 	"grapevine/store/rowcache"
+	"grapevine/store/watermark"
 )
 
 const (
@@ -106,6 +107,8 @@ type Config struct {
 	Invalidate store.Invalidator
 	// Listener is called with the events that sources publish, after Invalidate.
 	Listener store.Listener
+	// Heard is called with a source's work, once the cache has all that the source had committed by then.
+	Heard func(p2p.NodeID, watermark.Update)
 }
 
 // Subscriber follows the changes of other nodes, and keeps the row cache current. It is safe for
