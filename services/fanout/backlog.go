@@ -101,6 +101,20 @@ func writeOf(c store.Change) store.Seen {
 // account's deletion and its late writes.
 func needsEveryOwner(k store.Key) bool { return schema.KindOf(k.Family).ForEveryOwner() }
 
+// partsOf divides the change that stores a remote post. Every owner must process its alias, but the post has the same
+// consequences as a member's, which only the leader need write. Other changes stay whole.
+func partsOf(c store.Change) []store.Change {
+	isAlias := func(k store.Key) bool { return k.Family == schema.FamilyAlias }
+	isPost := func(k store.Key) bool { return k.Family == schema.FamilyAuthorPost }
+	if writeOf(c).Dot.IsZero() || !slices.ContainsFunc(c.Keys, isAlias) || !slices.ContainsFunc(c.Keys, isPost) {
+		return []store.Change{c}
+	}
+	post, aliases := c, c
+	post.Keys = slices.DeleteFunc(slices.Clone(c.Keys), isAlias)
+	aliases.Keys = slices.DeleteFunc(slices.Clone(c.Keys), func(k store.Key) bool { return !isAlias(k) })
+	return []store.Change{post, aliases}
+}
+
 // finish removes an item.
 func (b *backlog) finish(it *item) {
 	if it.done {

@@ -1,6 +1,7 @@
 package fanout
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -25,5 +26,19 @@ func TestSlowChangeHoldsCursorButNotMemory(t *testing.T) {
 	}
 	if b.finish(long); b.cursor() != changes || b.len() != 0 {
 		t.Errorf("at last the cursor is at %d, with %d changes undone", b.cursor(), b.len())
+	}
+}
+
+func TestOnlyTheAliasOfARemotePostIsForEveryOwner(t *testing.T) {
+	t.Parallel()
+	post, alias := store.Key{Family: schema.FamilyAuthorPost}, store.Key{Family: schema.FamilyAlias}
+	c := store.Change{Seq: 1, Dot: causal.Dot{Replica: 1, Seq: 1}, Keys: []store.Key{post, alias}}
+	b := newBacklog()
+	for _, part := range partsOf(c) {
+		b.add(part, time.Now())
+	}
+	b.handleAnnouncement(writeOf(c), func(store.Seen) bool { return true }, time.Now())
+	if b.len() != 1 || b.cursor() != 0 || !slices.Equal(b.items[0].keys, []store.Key{alias}) {
+		t.Errorf("after the leader's announcement, %d items are left, and the cursor is at %d", b.len(), b.cursor())
 	}
 }

@@ -82,22 +82,31 @@ func (w *Worker) accept(ctx context.Context, changes []store.Change, span *water
 	defer w.mu.Unlock()
 	for _, c := range changes {
 		w.cfg.Rules.Observe(c)
-		it := w.backlog.add(c, now)
-		w.pace.note(c, it != nil)
-		switch {
-		case it == nil:
-		case w.cfg.Hinted(c.Partition):
-			w.backlog.finish(it)
-		case it.everywhere || w.cfg.Leads(c.Partition):
-			if id := laneOf(it); !id.departure && (w.queues[id] == nil || !w.queues[id].failing) {
-				it.span = span.Share()
+		hasConsequences := false
+		for _, part := range partsOf(c) {
+			if it := w.backlog.add(part, now); it != nil {
+				hasConsequences = true
+				w.assign(ctx, it, span)
 			}
-			w.enqueue(ctx, it)
-		case now.Sub(w.backlog.announced.when(it.seen)) < w.cfg.TakeOver/2 && w.cfg.Steady():
-			w.backlog.finish(it) // this node is just busy, and checking would add to its load
-		default:
-			w.watch(c.Partition, now).add(it)
 		}
+		w.pace.note(c, hasConsequences)
+	}
+}
+
+// assign distributes an item that was just read. The caller holds w.mu.
+func (w *Worker) assign(ctx context.Context, it *item, span *watermark.Span) {
+	switch p := it.seen.Partition; {
+	case w.cfg.Hinted(p):
+		w.backlog.finish(it)
+	case it.everywhere || w.cfg.Leads(p):
+		if id := laneOf(it); !id.departure && (w.queues[id] == nil || !w.queues[id].failing) {
+			it.span = span.Share()
+		}
+		w.enqueue(ctx, it)
+	case it.read.Sub(w.backlog.announced.when(it.seen)) < w.cfg.TakeOver/2 && w.cfg.Steady():
+		w.backlog.finish(it) // this node is just busy, and checking would add to its load
+	default:
+		w.watch(p, it.read).add(it)
 	}
 }
 
