@@ -42,6 +42,7 @@ type task[T any] struct {
 // attempt describes an attempt at a job or a delivery.
 type attempt struct {
 	created hlc.Timestamp
+	isRetry bool
 	isLast  bool
 	further *[]store.Mutation // to write with its outcome
 }
@@ -118,7 +119,7 @@ func (t task[T]) attempt(ctx context.Context, k store.Key, _ int) (delivery.Resu
 	} else if ok && isFetch(j) {
 		attempts = fetchAttempts
 	}
-	a := attempt{retry.Of, retry.Failures+1 >= attempts, new([]store.Mutation)}
+	a := attempt{retry.Of, retry.Failures > 0, retry.Failures+1 >= attempts, new([]store.Mutation)}
 	c, err := t.open(ctx)
 	if err = cmp.Or(err, malformed); err == nil {
 		err = guarded(ctx, func(ctx context.Context) error { return t.run(ctx, c, v, a) })

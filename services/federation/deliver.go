@@ -115,7 +115,7 @@ func (c deliverer) body(
 	}
 	if d.Post+d.Shows != "" {
 		ctx = consistency.Everyone(ctx)
-		p, err = c.postFor(ctx, d)
+		p, err = c.postFor(ctx, d, a)
 	}
 	var activity Document
 	switch {
@@ -157,7 +157,14 @@ func (c deliverer) checkNotDeleted(ctx context.Context, member string) error {
 }
 
 // postFor returns the post of a delivery as it is now. It refuses once that is deleted.
-func (c deliverer) postFor(ctx context.Context, d schema.ActivityDelivery) (social.Post, error) {
+func (c deliverer) postFor(ctx context.Context, d schema.ActivityDelivery, a attempt) (social.Post, error) {
+	// A deletion waits for the caches. An edit does not, but its Update follows unless it has overtaken a retry.
+	if c.cfg.Steady() && !d.IsUpdate && !a.isRetry {
+		cached := c.cached(ctx)
+		if p, err := c.posts.Inspect(cached, d.Post+d.Shows); err == nil && c.checkAudience(cached, p, d) == nil {
+			return p, nil
+		}
+	}
 	p, err := c.posts.Inspect(ctx, d.Post+d.Shows)
 	if err != nil {
 		return p, err

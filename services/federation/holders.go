@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -22,7 +23,10 @@ func (c broadcaster) recordReached(ctx context.Context, member string, inboxes [
 		puts[i] = schema.Reached(member, inbox)
 		keys = append(keys, puts[i].Key)
 	}
-	rows, err := c.rows.GetMany(ctx, keys)
+	rows, err := c.rows.GetMany(store.WithRequest(ctx, nil), keys) // one owner will do for the rows that it has
+	if err != nil || slices.ContainsFunc(rows, func(row crdt.Row) bool { return !row.Exists() }) {
+		rows, err = c.rows.GetMany(ctx, keys)
+	}
 	if err != nil {
 		return fmt.Errorf("read the inboxes that %s has reached: %w", member, err)
 	}

@@ -58,7 +58,10 @@ func (c remoteAccounts) noteServer(ctx context.Context, a account, received bool
 	}
 	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{}), time.Second)
 	defer cancel()
-	s, err := consistency.Latest(ctx, func(ctx context.Context) (server, error) { return c.server(ctx, host) })
+	s, err := c.server(ctx, host)
+	if err == nil && !s.row.Exists() { // creating it anew would drop its fields
+		s, err = consistency.Latest(ctx, func(ctx context.Context) (server, error) { return c.server(ctx, host) })
+	}
 	var fields []store.FieldValue
 	if received {
 		fields = append(fields, schema.Time(schema.FieldLastReceived, now))
