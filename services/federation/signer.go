@@ -11,6 +11,7 @@ import (
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 	"grapevine/store/memo"
 )
 
@@ -51,7 +52,9 @@ func (c verifier) within(s *scope) verifier {
 // "". An account is stored only once its signature is valid.
 func (c verifier) signer(ctx context.Context, s activitypub.Signature, likely string) (a account, err error) {
 	if activitypub.SameOrigin(likely, s.KeyID) && c.cfg.Steady() {
-		if a, err := c.storedAt(c.cached(ctx), likely); err == nil && s.Verify(a.Keys[s.KeyID]) {
+		// Whatever shuts an account out waits for the caches, so they need no renewal although the request writes.
+		leased := store.WithSession(ctx, &store.Request{Brief: true})
+		if a, err := c.storedAt(leased, likely); err == nil && s.Verify(a.Keys[s.KeyID]) {
 			return a, nil
 		}
 	}
