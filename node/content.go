@@ -47,14 +47,14 @@ func (n *Node) buildContent(a accountParts) contentParts {
 	c.remote = federation.NewRemote(federation.RemoteConfig{
 		Rows: n.store, Users: a.users, Graph: a.graph, Rules: n.policy, Foreign: a.foreign,
 		Client: c.servers, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady,
-		Cache: n.cache, Now: n.deps.Now, Log: n.log,
+		Cluster: n.version, Cache: n.cache, Now: n.deps.Now, Log: n.log,
 	})
 	c.posts = posts.New(posts.Config{
 		Rows: n.store, Users: a.users, Relations: a.graph, Policy: n.policy, Federation: c.remote,
 		PublicURL: n.cfg.PublicURL, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
 		HandleDomain: func() string { return a.foreign.Known().HandleDomain },
 		Watermarks:   n.store.Watermarks(), PartitionOf: n.partitionOf,
-		Steady: n.store.Steady, AlertAutoDelete: a.users.AlertAutoDelete,
+		Steady: n.store.Steady, Version: n.version, AlertAutoDelete: a.users.AlertAutoDelete,
 	})
 	n.schedule(c.posts.ClosePolls(), c.posts.CompleteMentions())
 	c.media = n.startMedia(a.purges, c.remote)

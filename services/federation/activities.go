@@ -31,7 +31,7 @@ type inbound struct {
 	activity *activitypub.Object
 	object   *activitypub.Object // not nil
 
-	checksLater bool // a majority is asked for an Undo after the activity is applied, so one owner will do before
+	trustsCoordinator bool // see whileSteady
 }
 
 func newInbound(cfg fullConfig, remote *Remote, p remotePosts) inbound {
@@ -158,9 +158,9 @@ func (in inbound) updateActor(ctx context.Context) error {
 	if !in.object.Updated.IsZero() && in.object.Updated.Before(in.actor.Updated) {
 		return nil
 	}
-	return in.once(ctx, func() (received, error) {
+	return in.once(ctx, in.activity.ID, func() error {
 		_, err := in.accounts.storeAccount(ctx, in.object)
-		return received{}, err
+		return err
 	})
 }
 

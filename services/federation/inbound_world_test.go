@@ -269,7 +269,11 @@ func (w *inboundWorld) response(r delivery.Request) *httptest.ResponseRecorder {
 // idOf returns the id under which a post is stored, by whatever author, or "".
 func (w *inboundWorld) idOf(note inboundDoc) string {
 	ctx, rows, uri := consistency.Everyone(w.ctx), w.Nodes[0].Store(), note["id"].(string)
-	for _, author := range schema.Others(mustValue(rows.Scan(ctx, schema.AliasesOf(uri, 10)))) {
+	authors := schema.Others(mustValue(rows.Scan(ctx, schema.AliasesOf(uri, 10))))
+	if named := schema.AuthorIn(uri); named != "" {
+		authors = append(authors, named)
+	}
+	for _, author := range authors {
 		if id, _ := schema.PostsOfAlias(mustValue(rows.GetMany(ctx, []store.Key{schema.Alias(author, uri)}))[0]); id != "" {
 			return id
 		}

@@ -162,8 +162,8 @@ func (in inbound) move(ctx context.Context) error {
 	if in.object.ID != in.actor.Origin.URI {
 		return nil
 	}
-	return in.once(ctx, func() (received, error) {
-		return received{}, in.accounts.applyMove(ctx, in.actor, in.activity.Target, true)
+	return in.once(ctx, in.activity.ID, func() error {
+		return in.accounts.applyMove(ctx, in.actor, in.activity.Target, true)
 	})
 }
 

@@ -39,6 +39,9 @@ func (c outbox) sendProfile(ctx context.Context, j job, a attempt) error {
 	if err != nil {
 		return err
 	}
+	if len(j.To) > 0 { // they were listed as readers too late for a change of its limits
+		return c.broadcaster.broadcast(ctx, audience{accounts: j.To}, "profile", c.profileUpdate(j.Actor, actor, a))
+	}
 	version := sent{ID: fmt.Sprintf("%x", sha256.Sum256(schema.Document(actor))), Limits: limitsOf(u)}
 	last, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, "")
 	if unlessRefused(err) != nil || last.ID == version.ID {
@@ -54,14 +57,19 @@ func (c outbox) sendProfile(ctx context.Context, j job, a attempt) error {
 			return err
 		}
 	}
-	update := c.activity("Update", j.Actor, fmt.Sprintf("%s#updates/%d", c.actorURI(j.Actor), a.created), actor, activitypub.Public)
-	update["published"], actor["updated"] = timestamp(a.created.Time()), timestamp(a.created.Time())
-	d := literal(j.Actor, update)
+	d := c.profileUpdate(j.Actor, actor, a)
 	relaysErr := c.broadcaster.toRelays(ctx, "profile", d)
 	if err := cmp.Or(relaysErr, c.broadcaster.broadcast(ctx, to, "profile", d)); err != nil {
 		return err
 	}
 	return record(version)
+}
+
+func (c outbox) profileUpdate(member string, actor doc, a attempt) schema.ActivityDelivery {
+	id := fmt.Sprintf("%s#updates/%d", c.actorURI(member), a.created)
+	update := c.activity("Update", member, id, actor, activitypub.Public)
+	update["published"], actor["updated"] = timestamp(a.created.Time()), timestamp(a.created.Time())
+	return literal(member, update)
 }
 
 const suspended = "suspended"

@@ -44,12 +44,13 @@ type remotePosts struct {
 	broadcaster broadcaster
 
 	slowFiles *recent // domains whose files a new post does not wait for
+	upgrade   *upgrade
 }
 
 func newRemotePosts(cfg fullConfig, remote *Remote) remotePosts {
 	return remotePosts{
 		posts: cfg.Posts, media: cfg.Media, moderation: cfg.Moderation,
-		fetcher: remote.fetcher, accounts: remote.accounts, slowFiles: new(recent),
+		fetcher: remote.fetcher, accounts: remote.accounts, slowFiles: new(recent), upgrade: newUpgrade(remote.cfg),
 	}
 }
 
@@ -114,6 +115,10 @@ func (c remotePosts) storePost(ctx context.Context, o *activitypub.Object, how a
 			return r.Post, err
 		}
 	}
+	if how.created && c.derivesReaders(parent) {
+		answered := received{Target: parent.ID, Author: parent.Author}
+		r.With = []store.Mutation{answered.Put(schema.Received(author.ID, "reply to "+parent.ID))}
+	}
 	p, err := c.receiveWithFiles(ctx, r)
 	if err != nil {
 		return p, err
@@ -129,15 +134,14 @@ func (c remotePosts) storePost(ctx context.Context, o *activitypub.Object, how a
 	if quoted.Origin != nil && quoted.Author != author.ID && o.Quote.Authorization != "" {
 		err = c.listApproved(ctx, quoted.Author, o.Quote.Authorization, p.ID)
 	}
-	for _, referred := range []social.Post{parent, quoted} {
-		if referred.ID != "" {
-			err = errors.Join(err, c.broadcaster.addReaderOf(ctx, referred, author.ID))
-		}
+	if r.With == nil || p.ReplyTo != parent.ID { // a post that is stored already may get its parent only now
+		err = errors.Join(err, c.broadcaster.addReaderOf(ctx, parent, author.ID))
 	}
+	err = errors.Join(err, c.broadcaster.addReaderOf(ctx, quoted, author.ID))
 	if parentErr != nil && p.ReplyTo == "" {
 		err = errors.Join(err, c.awaitParent(ctx, p, o.InReplyTo, isUnreachable(parentErr), how.depth))
 	}
-	return p, errors.Join(err, c.adoptReplies(ctx, p))
+	return p, errors.Join(err, c.adoptReplies(ctx, p, o.Published))
 }
 
 // checkWanted refuses a private post that no member can read.
@@ -225,8 +229,14 @@ func (c broadcaster) addReaders(ctx context.Context, post string, users []string
 
 // addReaderOf records that a remote account has a post, if that is a member's.
 func (c broadcaster) addReaderOf(ctx context.Context, p social.Post, user string) error {
-	if p.Origin != nil {
+	if !isMember(p.Author) {
 		return nil
 	}
 	return c.addReaders(ctx, p.ID, []string{user})
+}
+
+// derivesReaders reports whether a received row can take the place of addReaderOf for a post, which spares the activity
+// a write to another partition.
+func (c remotePosts) derivesReaders(p social.Post) bool {
+	return c.upgrade.isFinished() && isMember(p.Author)
 }

@@ -16,6 +16,7 @@ import (
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -46,11 +47,23 @@ func (c *scope) readReceived(ctx context.Context, k store.Key) (r received, at h
 }
 
 // received is readReceived from a majority, so that the sides of a split do not decide differently.
-func (in inbound) received(ctx context.Context, k store.Key) (received, hlc.Timestamp, error) {
-	if !in.checksLater {
-		ctx = consistency.Majority(ctx)
+func (in inbound) received(ctx context.Context, k store.Key) (r received, at hlc.Timestamp, err error) {
+	if !in.trustsCoordinator {
+		return in.readReceived(consistency.Majority(ctx), k)
 	}
-	return in.readReceived(ctx, k)
+	err = txn.RunSerial(ctx, in.actor.ID, func(tx context.Context) (err error) {
+		r, at, err = in.readReceived(tx, k)
+		return err
+	})
+	return r, at, err
+}
+
+// whileSteady returns a copy that reads received rows from their coordinator alone, if all nodes have been reachable
+// for a while. Another node can then have begun to coordinate only if it sees a failure. There an activity reads from
+// a majority, and an Undo is repeated until the failure is over.
+func (in inbound) whileSteady() inbound {
+	in.trustsCoordinator = in.cfg.Steady()
+	return in
 }
 
 // constantID matches the IDs that follow from an activity's actor and object alone: of a Follow on Misskey and its
@@ -88,32 +101,34 @@ func (in inbound) isUndone(ctx context.Context) (bool, error) {
 	return ok && hasIdentity(in.activity) && sameObject(undo, describe(in.activity)) && !precedes(undo.Published, in.activity.Published), err
 }
 
-// once applies the activity unless it is a duplicate, and then remembers it.
-func (in inbound) once(ctx context.Context, apply func() (received, error)) error {
-	return in.onceAs(ctx, in.activity.ID, apply)
+// once applies the activity unless it is a duplicate, and then remembers it under a name.
+func (in inbound) once(ctx context.Context, name string, apply func() error) error {
+	if isDuplicate, err := in.isDuplicate(ctx, name); err != nil || isDuplicate {
+		return err
+	}
+	if err := apply(); err != nil {
+		return err
+	}
+	return in.write(ctx, describe(in.activity).Put(schema.Received(in.actor.ID, name)))
 }
 
-// onceAs is once for an activity that is remembered under a name.
-func (in inbound) onceAs(ctx context.Context, name string, apply func() (received, error)) error {
-	r, key := describe(in.activity), schema.Received(in.actor.ID, name)
-	last, ok, err := in.remembered(ctx, key)
-	isDuplicate := last.Digest == "" || last.Digest == r.Digest || sameObject(last, r) && precedes(r.Published, last.Published)
-	if err != nil || ok && hasIdentity(in.activity) && isDuplicate {
-		return err
+// isDuplicate reports whether the activity is remembered under a name.
+func (in inbound) isDuplicate(ctx context.Context, name string) (bool, error) {
+	r := describe(in.activity)
+	last, ok, err := in.remembered(ctx, schema.Received(in.actor.ID, name))
+	isSame := last.Digest == "" || last.Digest == r.Digest || sameObject(last, r) && precedes(r.Published, last.Published)
+	return ok && hasIdentity(in.activity) && isSame, err
+}
+
+// remember returns the mutations that record the activity, also as the latest for its target. author is as in received.
+func (in inbound) remember(target, author string) []store.Mutation {
+	r := describe(in.activity)
+	r.Type, r.Target, r.Author = in.activity.Type, target, author
+	ms := []store.Mutation{r.Put(schema.Received(in.actor.ID, r.ID))}
+	if target != "" {
+		ms = append(ms, r.Put(r.LatestKey(in.actor.ID)))
 	}
-	applied, err := apply()
-	if err != nil {
-		return err
-	}
-	r.Type, r.Target = applied.Type, applied.Target
-	ms := []store.Mutation{{Key: key, Op: store.Put, Value: schema.Document(r)}}
-	if r.Target != "" {
-		ms = append(ms, store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Put, Value: ms[0].Value})
-	}
-	if r.Type == "Follow" {
-		ms = append(ms, job{Actor: in.actor.ID, Kind: schema.AnswerFollow, Subject: r.Target, Ended: applied.IsRefused}.Put())
-	}
-	return in.write(ctx, ms...)
+	return ms
 }
 
 // relate applies a Follow, Like, Announce or Block.
@@ -121,71 +136,89 @@ func (in inbound) relate(ctx context.Context) error {
 	if in.activity.Is("Announce") && in.object.Is("Update", "Delete") {
 		return in.passedOn(ctx)
 	}
-	first := in
-	first.checksLater = in.cfg.Steady()
-	isUndone, err := first.isUndone(ctx)
+	isUndone, err := in.whileSteady().isUndone(ctx)
 	if err == nil && !isUndone {
-		if err = first.once(ctx, func() (received, error) { return in.begin(ctx) }); err == nil {
-			isUndone, err = in.isUndone(ctx)
+		if err = in.begin(ctx); err == nil {
+			isUndone, err = in.whileSteady().isUndone(ctx)
 		}
 	}
 	if err != nil || !isUndone {
 		return err
 	}
-	overtaken := store.Mutation{Key: schema.Received(in.actor.ID, in.activity.ID), Op: store.Put, If: store.IfAbsent}
 	r := describe(in.activity)
 	r.Overtaken = true
-	overtaken.Value = schema.Document(r)
+	overtaken := r.Put(schema.Received(in.actor.ID, in.activity.ID))
+	overtaken.If = store.IfAbsent
 	if err := in.write(ctx, overtaken); !errors.Is(err, store.ErrExists) {
 		return err
 	}
 	return in.revert(ctx, in.activity, in.activity.Published)
 }
 
-func (in inbound) begin(ctx context.Context) (r received, err error) {
-	who := as(in.actor.ID)
-	if r.Type = in.activity.Type; r.Type == "Like" || r.Type == "Announce" {
-		r.Target, err = in.mark(ctx)
-		return r, err
+// begin applies the activity and remembers it, unless it is a duplicate.
+func (in inbound) begin(ctx context.Context) (err error) {
+	if isDuplicate, err := in.whileSteady().isDuplicate(ctx, in.activity.ID); err != nil || isDuplicate {
+		return err
 	}
-	switch r.Target = in.memberOf(in.object.ID); {
-	case r.Target == "":
-		return r, social.Errorf(social.NotFound, "the object is not a member")
-	case r.Type == "Block":
-		return r, in.graph.Block(ctx, who, who.User, r.Target)
+	if in.activity.Is("Like", "Announce") {
+		return in.mark(ctx)
 	}
-	if err = in.graph.Follow(ctx, who, who.User, r.Target); social.KindOf(err) == social.Forbidden {
-		r.IsRefused, err = true, nil // the answer is a Reject
+	who, member := as(in.actor.ID), in.memberOf(in.object.ID)
+	if member == "" {
+		return social.Errorf(social.NotFound, "the object is not a member")
 	}
-	return r, err
-}
-
-// mark likes or reposts a post, and returns its id.
-func (in inbound) mark(ctx context.Context) (_ string, err error) {
-	var p social.Post
-	switch o := announced(in.object); {
-	case in.activity.Is("Like"):
-		p, err = in.remotePosts.knownPost(ctx, o.Ref())
-	case in.owns(o):
-		p, err = in.remotePosts.storePost(ctx, o, arrival{fetched: true})
-	case o != nil && (o.Type == "" || o.IsPost()):
-		p, err = in.awaited(ctx, o.ID)
-	default:
-		err = social.Errorf(social.Invalid, "only posts can be reposted")
-	}
-	switch {
-	case err != nil:
-	case in.activity.Is("Like"):
-		err = in.posts.Like(ctx, as(in.actor.ID), p.ID)
-	case in.object.Is("Create") && p.ReplyTo != "": // a group passes on every comment; those belong in their threads
-		return "", nil
-	default:
-		err = in.posts.RepostAs(ctx, as(in.actor.ID), p.ID, in.activity.Visibility(in.actor.Followers))
+	ms := in.remember(member, "")
+	if in.activity.Is("Block") {
+		err = in.graph.Block(ctx, who, who.User, member)
+	} else {
+		answer := job{Actor: in.actor.ID, Kind: schema.AnswerFollow, Subject: member}
+		if err = in.graph.Follow(ctx, who, who.User, member); social.KindOf(err) == social.Forbidden {
+			answer.Ended, err = true, nil // it is a Reject
+		}
+		ms = append(ms, answer.Put())
 	}
 	if err != nil {
-		return "", err
+		return err
 	}
-	return p.ID, in.broadcaster.addReaderOf(ctx, p, in.actor.ID)
+	return in.write(ctx, ms...)
+}
+
+// mark likes or reposts a post, and remembers the activity in the same write.
+func (in inbound) mark(ctx context.Context) error {
+	p, err := in.marked(ctx)
+	if err != nil {
+		return err
+	}
+	if in.activity.Is("Announce") && in.object.Is("Create") && p.ReplyTo != "" {
+		return in.write(ctx, in.remember("", "")...) // a group passes on every comment; those belong in their threads
+	}
+	switch {
+	case in.remotePosts.derivesReaders(p):
+		return in.markWith(ctx, p, in.remember(p.ID, p.Author))
+	case isMember(p.Author):
+		return in.markAndListReader(ctx, p)
+	}
+	return in.markWith(ctx, p, in.remember(p.ID, ""))
+}
+
+func (in inbound) markWith(ctx context.Context, p social.Post, further []store.Mutation) error {
+	if in.activity.Is("Like") {
+		return in.posts.LikeWith(ctx, as(in.actor.ID), p.ID, further...)
+	}
+	return in.posts.RepostWith(ctx, as(in.actor.ID), p.ID, in.activity.Visibility(in.actor.Followers), further...)
+}
+
+// marked returns the post that a Like or an Announce is about.
+func (in inbound) marked(ctx context.Context) (social.Post, error) {
+	switch o := announced(in.object); {
+	case in.activity.Is("Like"):
+		return in.remotePosts.knownPost(ctx, o.Ref())
+	case in.owns(o):
+		return in.remotePosts.storePost(ctx, o, arrival{fetched: true})
+	case o != nil && (o.Type == "" || o.IsPost()):
+		return in.awaited(ctx, o.ID)
+	}
+	return social.Post{}, social.Errorf(social.Invalid, "only posts can be reposted")
 }
 
 // announced returns the post in the object of an Announce, which a group wraps in its Create.
@@ -209,18 +242,18 @@ func (in inbound) undo(ctx context.Context) error {
 		return in.applyUndo(ctx)
 	}
 	name := strings.Join([]string{in.activity.ID, in.object.ID, announced(in.object.Object).Ref()}, " ")
-	return in.onceAs(ctx, name, func() (received, error) { return received{}, in.applyUndo(ctx) })
+	return in.once(ctx, name, func() error { return in.applyUndo(ctx) })
 }
 
 func (in inbound) applyUndo(ctx context.Context) error {
 	key, undone := undoKey(in.actor.ID, in.object.ID), describe(in.object)
-	begun, _, err := in.received(ctx, schema.Received(in.actor.ID, in.object.ID))
+	begun, _, err := in.whileSteady().received(ctx, schema.Received(in.actor.ID, in.object.ID))
 	if err != nil {
 		return err
 	}
 	at := latestOf(in.activity.Published, undone.Published)
 	mark := received{Object: cmp.Or(undone.Object, begun.Object), Published: cmp.Or(at, begun.Published)}
-	if err := in.write(ctx, store.Mutation{Key: key, Op: store.Put, Value: schema.Document(mark)}); err != nil {
+	if err := in.write(ctx, mark.Put(key)); err != nil {
 		return err
 	}
 	if err := in.revert(ctx, in.object, at); err != nil || in.cfg.Steady() || !hasIdentity(in.object) {
@@ -250,6 +283,7 @@ func (in inbound) undone(ctx context.Context, a *activitypub.Object, at time.Tim
 		if r, _, err = in.received(ctx, schema.Received(in.actor.ID, a.ID)); err != nil {
 			return r, false, err
 		}
+		in = in.whileSteady() // the coordinator has just fetched what a majority has
 	}
 	isSame := sameObject(r, describe(a))
 	wasOvertaken := isSame && r.Overtaken

@@ -50,45 +50,52 @@ func (c remotePosts) referred(ctx context.Context, uri string, depth int) (socia
 	return p, err
 }
 
-// waitingFor returns the identifier under which the replies to a missing post are listed.
-func waitingFor(uri string) string { return "replies to " + uri }
-
 // awaitParent lists a reply whose parent is missing, so that the two are joined if it arrives.
 func (c remotePosts) awaitParent(ctx context.Context, reply social.Post, parent string, retry bool, depth int) error {
 	if c.admit(parent) != nil {
 		return nil
 	}
-	alias := schema.Alias(reply.Author, waitingFor(parent))
-	rows, err := c.rows.GetMany(ctx, []store.Key{alias})
-	if err != nil || len(rows[0].Births) >= maxReplies {
-		return err
-	}
-	ms := []store.Mutation{schema.AddBirth(alias, []byte(reply.ID))}
+	var fetch []store.Mutation
 	if retry && depth < maxDepth {
-		ms = append(ms, job{Actor: reply.Author, Kind: schema.FetchPost, Subject: parent, Depth: depth + 1}.Put())
+		fetch = append(fetch, job{Actor: reply.Author, Kind: schema.FetchPost, Subject: parent, Depth: depth + 1}.Put())
 	}
-	if err := errors.Join(c.write(ctx, ms...), c.writeSerially(ctx, schema.IndexAlias(alias))); err != nil {
-		return err
+	for _, alias := range c.listsToJoin(reply.Author, parent) {
+		rows, err := c.rows.GetMany(ctx, []store.Key{alias})
+		if err != nil || len(rows[0].Births) >= maxReplies {
+			return err
+		}
+		listed := c.write(ctx, append(fetch, schema.AddBirth(alias, []byte(reply.ID)))...)
+		if err := errors.Join(listed, c.writeSerially(ctx, schema.IndexAlias(alias))); err != nil {
+			return err
+		}
+		fetch = nil
 	}
 	p, err := c.posts.ByURI(ctx, parent) // it may have arrived meanwhile
 	if err != nil {
 		return unlessRefused(err)
 	}
-	return c.adoptReplies(ctx, p)
+	return c.adoptReplies(ctx, p, p.CreatedAt)
 }
 
 // adoptReplies joins a remote post with the replies that arrived before it.
-func (c remotePosts) adoptReplies(ctx context.Context, parent social.Post) error {
-	identifier := waitingFor(parent.Origin.URI)
-	waiting, err := txn.ScanSerial(ctx, c.rows, schema.AliasesOf(identifier, maxReplies))
+func (c remotePosts) adoptReplies(ctx context.Context, parent social.Post, published time.Time) error {
+	if err := c.adopt(ctx, parent, schema.Awaited(parent.Author, parent.Origin.URI)); err != nil {
+		return err
+	}
+	return c.adoptLegacyReplies(ctx, parent, published)
+}
+
+// adopt joins a post with the replies in all aliases that have the identifier of one.
+func (c remotePosts) adopt(ctx context.Context, parent social.Post, like store.Key) error {
+	waiting, err := txn.ScanSerial(ctx, c.rows, schema.SameAliases(like, maxReplies))
 	if err != nil {
 		return fmt.Errorf("read the replies that wait for post %s: %w", parent.ID, err)
 	}
-	for _, author := range schema.Others(waiting) {
-		alias := schema.Alias(author, identifier)
+	for _, listed := range waiting {
+		alias, _, _ := schema.Pair(listed.Key)
 		rows, err := consistency.GetConfirmed(ctx, c.rows, alias)
 		if err != nil {
-			return fmt.Errorf("read the replies of %s that wait: %w", author, err)
+			return fmt.Errorf("read the replies of %s that wait: %w", schema.First(alias), err)
 		}
 		for _, reply := range rows[0].Births {
 			if err := unlessRefused(c.posts.SetParent(ctx, string(reply.Value), parent.ID)); err != nil {

@@ -18,6 +18,7 @@ import (
 
 // Network connects hosts. It implements delivery.Client, for node.Deps.Servers. The zero value has no hosts.
 type Network struct {
+	notes atomic.Uint64 // how many the accounts have made
 	hosts sync.Map
 	ahead atomic.Int64
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"sync"
 	"time"
@@ -172,11 +173,20 @@ func (s *Server) NewAccount(name string) *Account {
 	return a
 }
 
-// Note returns a new public post of the account, which is not published.
+// NewStatusID is like NewID, but returns a URI below the account's, as Mastodon gives to posts.
+func (a *Account) NewStatusID() string { return a.URI + "/statuses/" + path.Base(a.NewID()) }
+
+// Note returns a new public post of the account, which is not published. Servers differ in their URIs, and so does the
+// work for them. Three of four notes in the network have a NewStatusID, and the others a NewID.
 func (a *Account) Note(html string) Doc {
+	newID := a.NewStatusID
+	if a.network.notes.Add(1)%4 == 0 {
+		newID = a.NewID
+	}
 	return Doc{
-		"id": a.NewID(), "type": "Note", "attributedTo": a.URI, "content": html, "published": a.network.now().UTC().Format(time.RFC3339Nano),
-		"to": []string{activitypub.Public}, "cc": []string{a.Followers},
+		"id": newID(), "type": "Note", "attributedTo": a.URI, "content": html,
+		"published": a.network.now().UTC().Format(time.RFC3339Nano),
+		"to":        []string{activitypub.Public}, "cc": []string{a.Followers},
 	}
 }
 

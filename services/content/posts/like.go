@@ -15,19 +15,32 @@ import (
 // Like records that who likes a post or, for a repost, the original. Repeating it has no effect.
 // The source row is in who's slot; fan-out writes the reverse index row under the post.
 func (s *Service) Like(ctx context.Context, who social.Identity, id string) error {
+	return s.LikeWith(ctx, who, id)
+}
+
+// LikeWith is Like with further mutations in who's slot. They are made in the same write, and also if the like exists.
+func (s *Service) LikeWith(ctx context.Context, who social.Identity, id string, further ...store.Mutation) error {
 	p, err := s.Subject(ctx, who, id)
 	if err != nil {
 		return err
 	}
+	like := store.Mutation{Key: schema.Liked(who.User, p.ID)}
 	if p.Origin != nil {
-		return s.markOnce(ctx, schema.Liked(who.User, p.ID), schema.Flag(schema.FieldFederates, true))
+		like.Fields = []store.FieldValue{schema.Flag(schema.FieldFederates, true)}
 	}
-	return s.markOnce(ctx, schema.Liked(who.User, p.ID))
+	isNew, err := txn.Affirm(ctx, s.rows, like, further...)
+	if err != nil {
+		return fmt.Errorf("like a post: %w", err)
+	}
+	if isNew {
+		return nil
+	}
+	return s.mark(ctx, further...)
 }
 
 // markOnce creates a row. Repeating a request keeps the time of the first.
-func (s *Service) markOnce(ctx context.Context, k store.Key, fields ...store.FieldValue) error {
-	if _, err := txn.Affirm(ctx, s.rows, store.Mutation{Key: k, Fields: fields}); err != nil {
+func (s *Service) markOnce(ctx context.Context, k store.Key) error {
+	if _, err := txn.Affirm(ctx, s.rows, store.Mutation{Key: k}); err != nil {
 		return fmt.Errorf("mark a post: %w", err)
 	}
 	return nil
@@ -51,6 +64,9 @@ func (s *Service) unmark(ctx context.Context, who social.Identity, id string, ke
 }
 
 func (s *Service) mark(ctx context.Context, ms ...store.Mutation) error {
+	if len(ms) == 0 {
+		return nil
+	}
 	if _, err := s.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("mark a post: %w", err)
 	}

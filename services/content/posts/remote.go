@@ -31,6 +31,8 @@ type RemotePost struct {
 	IsNew bool
 
 	Reported Reported
+	// With has further mutations in the author's slot. They are made only if the post is new, in the same write.
+	With []store.Mutation
 }
 
 // Shown returns the post with its media, so that all its texts can be checked.
@@ -50,6 +52,11 @@ const maxClaimants = 20
 // ByURI returns a remote post regardless of its audience, or NotFound.
 func (s *Service) ByURI(ctx context.Context, uri string) (social.Post, error) {
 	return consistency.Confirm(ctx, func(ctx context.Context) (social.Post, error) {
+		if author := schema.AuthorIn(uri); author != "" {
+			if p, err := s.byAlias(ctx, author, uri); social.KindOf(err) != social.NotFound {
+				return p, err
+			}
+		}
 		entries, err := s.rows.Scan(ctx, schema.AliasesOf(uri, maxClaimants))
 		if err != nil {
 			return social.Post{}, fmt.Errorf("look up a URI: %w", err)
@@ -111,8 +118,12 @@ func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error
 func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, error) {
 	defer s.watermarks.Begin(watermark.Writing).End()
 	p, now := r.Post, s.now()
-	if err := s.checkUnclaimed(ctx, p); err != nil {
-		return p, err
+	// No other account has a better claim to a URI than the one that it names.
+	needsIndex := schema.AuthorIn(p.Origin.URI) != p.Author || !s.version.Enables(schema.OneWriteActivities)
+	if needsIndex {
+		if err := s.checkUnclaimed(ctx, p); err != nil {
+			return p, err
+		}
 	}
 	if p.CreatedAt.Unix() <= 0 || p.CreatedAt.After(now.Add(clockSlack)) {
 		p.CreatedAt = now
@@ -150,16 +161,22 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 	if p.Visibility == social.Public {
 		ms = append(ms, store.Mutation{Key: schema.RemotePublic(p.ID), Op: store.Put})
 	}
-	if _, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(ms, r.fileMutations(p.ID)...)}); err != nil { // it claims the URI
+	ms = slices.Concat(ms, r.fileMutations(p.ID), r.With)
+	if _, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil { // it claims the URI
 		return p, fmt.Errorf("write post %s: %w", p.ID, err)
 	}
-	_, _ = s.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{schema.IndexAlias(schema.PostAlias(p).Key)}}) // otherwise fan-out's review writes it
+	if needsIndex { // if this fails, fan-out's review writes the row
+		index := schema.IndexAlias(schema.Alias(p.Author, p.Origin.URI))
+		_, _ = s.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{index}})
+	}
 	return p, nil
 }
 
 // checkUnclaimed fails if another account has a post with the same URI.
 func (s *Service) checkUnclaimed(ctx context.Context, p social.Post) error {
-	if claims, err := txn.ScanSerial(ctx, s.rows, schema.AliasesOf(p.Origin.URI, 1)); err != nil || len(claims) == 0 {
+	named := schema.AuthorIn(p.Origin.URI)
+	claims, err := txn.ScanSerial(ctx, s.rows, schema.AliasesOf(p.Origin.URI, 1))
+	if err != nil || len(claims) == 0 && (named == "" || named == p.Author) {
 		return err
 	}
 	if other, err := s.ByURI(ctx, p.Origin.URI); social.KindOf(err) != social.NotFound && other.Author != p.Author {

@@ -24,6 +24,14 @@ func (s *Service) Repost(ctx context.Context, who social.Identity, id string) er
 // who, recorded in a Reposted row or, if it is followers-only, a PrivatelyReposted row. Repeating
 // it has no effect, whatever the visibility.
 func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, v social.Visibility) error {
+	return s.RepostWith(ctx, who, id, v)
+}
+
+// RepostWith is RepostAs with further mutations in who's slot. They are made in the same write, and also if the repost
+// exists.
+func (s *Service) RepostWith(
+	ctx context.Context, who social.Identity, id string, v social.Visibility, further ...store.Mutation,
+) error {
 	if !v.Open() && v != social.Followers {
 		return social.InvalidField("visibility", "a repost cannot be %.20s; choose a wider visibility", v)
 	}
@@ -65,13 +73,16 @@ func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, 
 		other = schema.Reposted(who.User, original.ID)
 	}
 	return txn.Run(ctx, who.User, func(tx context.Context) error {
-		if rows, err := optional(s.rows.GetMany(tx, []store.Key{other})); err != nil || slices.ContainsFunc(rows, crdt.Row.Exists) {
+		rows, err := optional(s.rows.GetMany(tx, []store.Key{other}))
+		if err != nil {
 			return err
 		}
-		if err := s.mark(tx, ms...); !errors.Is(err, store.ErrExists) {
-			return err
+		if !slices.ContainsFunc(rows, crdt.Row.Exists) {
+			if err := s.mark(tx, slices.Concat(ms, further)...); !errors.Is(err, store.ErrExists) {
+				return err
+			}
 		}
-		return nil
+		return s.mark(tx, further...)
 	})
 }
 

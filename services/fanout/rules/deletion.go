@@ -193,6 +193,10 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 		if err := d.rejectFollow(ctx, e); err != nil {
 			return err
 		}
+	case schema.FamilyRemoteReader:
+		if err := d.readerRemoved(ctx, e); err != nil {
+			return err
+		}
 	case schema.FamilyBucket:
 		return d.removeBucket(ctx, e.Key)
 	case schema.FamilyObject, schema.FamilyUploadPart:

@@ -150,6 +150,10 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.removeDeletionMark(ctx, k, row)
 	case schema.FamilyAlias:
 		return d.alias(ctx, k, row)
+	case schema.FamilyReceived:
+		return d.listReader(ctx, owner, row)
+	case schema.FamilyRemoteReader:
+		return d.readerListed(ctx, store.Entry{Key: k, Row: row})
 	case schema.FamilyDeparted:
 		return d.departure(ctx, k.Sort)
 	case schema.FamilyName:

@@ -43,7 +43,11 @@ func (d *derivation) removeIfLate(ctx context.Context, k store.Key) (row crdt.Ro
 		if gone, err := d.parentDeleted(parent, row); err != nil || !gone {
 			return row, false, err
 		}
-		return row, true, d.removeCascading(ctx, store.Entry{Key: k, Row: row})
+		e := store.Entry{Key: k, Row: row}
+		if err := d.tellOfDeletion(ctx, e); err != nil {
+			return row, false, err
+		}
+		return row, true, d.removeCascading(ctx, e)
 	}
 	return row, false, nil
 }

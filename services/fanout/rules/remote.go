@@ -29,6 +29,9 @@ func (d *derivation) alias(ctx context.Context, k store.Key, row crdt.Row) error
 			return err
 		}
 	}
+	if schema.IsSet(row, schema.FieldAtAuthor) {
+		return nil
+	}
 	if current != "" && len(row.Births) == 1 {
 		// Whoever stores a delivered post also writes the reverse index row. If that has failed, the review does.
 		if post, err := d.get(schema.Post(current)); err != nil || schema.IsSet(post, schema.FieldPublished) && !schema.IsSet(post, schema.FieldImported) {

@@ -78,12 +78,23 @@ func (s *Set) Review(ctx context.Context, changed []store.Key) (wrong []store.Ke
 	note := func(w []store.Key, ms []store.Mutation, u []store.Key) {
 		wrong, repairs, unread = append(wrong, w...), append(repairs, ms...), append(unread, u...)
 	}
-	note(s.mismatched(ctx, pairs))
+	note(s.mismatched(ctx, s.withoutUnindexed(ctx, pairs)))
 	note(s.outdated(ctx, edits))
 	if len(singles) > 0 {
 		note(s.orphans(ctx, singles))
 	}
 	return wrong, repairs, unread
+}
+
+// withoutUnindexed drops the aliases that need no reverse index row, so that no other node is asked for that.
+func (s *Set) withoutUnindexed(ctx context.Context, changed []store.Key) []store.Key {
+	return slices.DeleteFunc(changed, func(k store.Key) bool {
+		if k.Family != schema.FamilyAlias {
+			return false
+		}
+		row, _ := s.cfg.Rows.Get(ctx, k) // after a failure, the comparison reads it again
+		return schema.IsSet(row, schema.FieldAtAuthor)
+	})
 }
 
 // mismatched is the check for reverse index rows that do not match their sources, as read from a
@@ -166,6 +177,9 @@ func (s *Set) compareApart(ctx context.Context, items []store.Key) (mismatched [
 func (p pair) difference(source, reverse crdt.Row) (store.Mutation, bool) {
 	if p.source.Family == schema.FamilyPost && source.Exists() {
 		return store.Mutation{}, false // only its derivation knows where a post belongs
+	}
+	if p.source.Family == schema.FamilyAlias && schema.IsSet(source, schema.FieldAtAuthor) {
+		return store.Mutation{}, false
 	}
 	m := p.matchSource(source)
 	if m.Op == store.Remove {

@@ -7,6 +7,9 @@ var (
 	FamilyAlias = family(Kind{Number: 240, Name: "remote identifiers", Key: Parts{userID("user"), label("alias")},
 		Origin: source, Lifetime: withAccount, Handler: everyOwner,
 		Export: notExported(ofOtherServers), Restore: notRestored(ofOtherServers), Feed: notFed(ofOtherServers), Access: Neutral})
+	// FieldAtAuthor marks the alias of a URI that names its author. It needs no reverse index row: see AuthorIn.
+	FieldAtAuthor = field(Field{Number: 1, Name: "found at its author", Feature: OneWriteActivities}, FamilyAlias)
+
 	FamilyAliasOf = family(Kind{Number: 241, Name: "accounts of the remote identifier", Key: Parts{label("alias"), userID("user")},
 		Origin: reverseOf(FamilyAlias), Lifetime: withAccount, Handler: leader})
 	FamilyReceived = family(Kind{Number: 242, Name: "activities received", Key: Parts{userID("user"), label("what")},

@@ -22,6 +22,8 @@ type ReceivedActivity struct {
 	ID     string `json:"id,omitempty"`
 	Type   string `json:"type,omitempty"`
 	Target string `json:"target,omitempty"` // the id of a member or a post
+	// Author is the member whose post is the Target. Fan-out then lists the account as a RemoteReader of it.
+	Author string `json:"author,omitempty"`
 
 	// Some servers use an ID again. These tell such activities apart.
 	Object    string    `json:"object,omitempty"` // its URI
@@ -29,8 +31,11 @@ type ReceivedActivity struct {
 	Published time.Time `json:"published,omitzero"`
 	// Overtaken is set if the activity arrived after its Undo, and so had no effect.
 	Overtaken bool `json:"overtaken,omitempty"`
-	// IsRefused is set while a Follow that is not allowed is being handled.
-	IsRefused bool `json:"-"`
+}
+
+// Put returns the mutation that stores r under a Received key.
+func (r ReceivedActivity) Put(k store.Key) store.Mutation {
+	return store.Mutation{Key: k, Op: store.Put, Value: Document(r)}
 }
 
 // LatestKey returns the key of an account's latest activity with the same type and target.
@@ -98,7 +103,8 @@ func Amend(p social.Post, now time.Time, fields ...store.FieldValue) []store.Mut
 func SigningKey(user string) store.Key { return pair(FamilySigningKey, user, "rsa") }
 
 // RemoteReader is the key that records that a remote account was sent a member's post, or has
-// interacted with it. Its server is told of edits and of the deletion.
+// interacted with it. Its server is told of edits and of the deletion. If fan-out has written the row, its value is a
+// Cause with the time of the interaction and the post's author.
 func RemoteReader(post, user string) store.Key { return pair(FamilyRemoteReader, post, user) }
 
 // JobKind says what a FederationJob does.

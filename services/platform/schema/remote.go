@@ -142,6 +142,33 @@ func AliasesOf(identifier string, limit int) store.Range {
 	return Of(FamilyAliasOf, hashID(identifier), "", false, limit)
 }
 
+// AuthorIn returns the id of the account that the URI of a post names, or "". On Mastodon and others, that URI is the
+// author's, followed by /statuses/ and a number. Such a post is found without an index.
+func AuthorIn(uri string) string {
+	if end := strings.LastIndex(uri, "/statuses/"); end >= 0 {
+		return social.RemoteID(uri[:end])
+	}
+	return ""
+}
+
+// Awaited returns the key of the Alias with a user's replies to a post that is missing. If the post's URI names an
+// author, the reverse index row is in that account's slot, where the post will be stored.
+func Awaited(user, uri string) store.Key {
+	author := AuthorIn(uri)
+	if author == "" {
+		return AwaitedByHash(user, uri)
+	}
+	return pair(FamilyAlias, user, social.DerivedID(uint16(slot(author)), time.UnixMilli(0), "replies to", uri))
+}
+
+// AwaitedByHash is Awaited for a URI that names no author. Earlier releases used it for all.
+func AwaitedByHash(user, uri string) store.Key { return Alias(user, "replies to "+uri) }
+
+// SameAliases selects the reverse index rows of all accounts for the identifier in an Alias.
+func SameAliases(alias store.Key, limit int) store.Range {
+	return Of(FamilyAliasOf, Other(alias), "", false, limit)
+}
+
 // IndexAlias returns the mutation that writes the reverse index row of an Alias, for a caller that
 // cannot wait for fan-out.
 func IndexAlias(alias store.Key) store.Mutation {
@@ -172,12 +199,22 @@ const (
 // PostAlias returns the mutation that gives the URI of a remote post an id. It fails with
 // store.ErrExists if the URI has one, or is known to be deleted.
 func PostAlias(p social.Post) store.Mutation {
-	return store.Mutation{Key: Alias(p.Author, p.Origin.URI), Op: store.Put, If: store.IfAbsent, Value: []byte(postAlias + p.ID)}
+	m := aliasOfPost(p.Author, p.Origin.URI, postAlias+p.ID)
+	m.If, m.Ends = store.IfAbsent, nil
+	return m
 }
 
 // DeletedAlias returns the mutation that records that an author has deleted the post with a URI.
 func DeletedAlias(author, uri string) store.Mutation {
-	return AddBirth(Alias(author, uri), []byte(deletedAlias))
+	return aliasOfPost(author, uri, deletedAlias)
+}
+
+func aliasOfPost(author, uri, value string) store.Mutation {
+	m := AddBirth(Alias(author, uri), []byte(value))
+	if AuthorIn(uri) == author {
+		m.Fields = []store.FieldValue{Flag(FieldAtAuthor, true)}
+	}
+	return m
 }
 
 // PostsOfAlias reads the Alias of a post's URI. The sides of a split may have written different things.

@@ -69,6 +69,11 @@ var RevocationCopies = feature(Feature{
 // AppData is social.Data.
 var AppData = feature(Feature{Name: "apps' own data on posts and profiles", Version: 6})
 
+// OneWriteActivities spares an activity its writes to other partitions: see FieldAtAuthor and ReceivedActivity.Author.
+var OneWriteActivities = feature(Feature{
+	Name: "receiving posts, likes and reposts from other servers with one write", Version: 6, Before: omitted,
+})
+
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 

@@ -191,6 +191,7 @@ func (w *world) converse() {
 		}
 		bo := w.remote[0]
 		note := bo.Note("<p>Quinces need longer</p>")
+		note["id"] = bo.NewStatusID()
 		like := bo.Activity("Like", origin+social.ObjectsPath+earlier[t].ID)
 		w.receive(bo, bo.Activity("Create", note))
 		w.receive(bo, like)

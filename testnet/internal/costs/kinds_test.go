@@ -74,6 +74,7 @@ func kinds() []kind {
 		api("v1 follow", "PUT /v1/users/me/following/{stranger}"),
 
 		inbox("inbox Create", "Create", newNote),
+		inbox("inbox Create, index", "Create", indexedNote),
 		inbox("inbox Create, reply", "Create", newReply),
 		inbox("inbox Like", "Like", membersPost),
 		inbox("inbox Announce", "Announce", membersPost),
@@ -143,14 +144,22 @@ func signed(from *fediverse.Account, kind string, object any) request {
 
 func membersPost(w *world, t turn) any { return origin + social.ObjectsPath + w.own[t] }
 
-// note returns a new post whose URI is in a partition that its author's leader does not own, as half are.
+// note returns a new post whose URI names its author, as on Mastodon.
 func (w *world) note(html string) fediverse.Doc {
-	author, ring := w.remote[0], w.Nodes[0].Store().Ring()
+	note := w.remote[0].Note(html)
+	note["id"] = w.remote[0].NewStatusID()
+	return note
+}
+
+// indexedNote returns a new post with another kind of URI. That is indexed in a partition that its author's leader does
+// not own, as half are.
+func indexedNote(w *world, _ turn) any {
+	author, ring, note := w.remote[0], w.Nodes[0].Store().Ring(), w.note("<p>Figs are in</p>")
 	leader := w.owners(social.RemoteID(author.URI))[0]
 	for {
-		note := author.Note(html)
-		index := ring.PartitionOf(schema.AliasesOf(note["id"].(string), 1).Slot)
-		if len(w.Nodes) == 1 || !ring.Owns(leader, index) {
+		uri := author.NewID()
+		if len(w.Nodes) == 1 || !ring.Owns(leader, ring.PartitionOf(schema.AliasesOf(uri, 1).Slot)) {
+			note["id"] = uri
 			return note
 		}
 	}

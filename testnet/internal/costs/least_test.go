@@ -29,7 +29,7 @@ func least() map[string][]floor {
 			{6, 2, 3, "the same"},
 		},
 		"inbox Create": {
-			{6, 2, 3, "to the leader, which has the key; copy; derive the URI's index"},
+			{6, 2, 3, "to the leader; copy, since the URI names the post's slot"},
 			{6, 2, 3, "the same"},
 		},
 		"inbox Like": {
