@@ -271,10 +271,14 @@ func (in inbound) revert(ctx context.Context, a *activitypub.Object, at time.Tim
 	if err != nil || !isCurrent {
 		return err
 	}
+	forget := store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Remove}
+	if r.Type == "Like" { // it is one row, and goes whether or not the actor may still see the post
+		return in.write(ctx, forget, store.Mutation{Key: schema.Liked(in.actor.ID, r.Target), Op: store.Remove})
+	}
 	if err := unlessRefused(in.end(ctx, r)); err != nil {
 		return err
 	}
-	return in.write(ctx, store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Remove})
+	return in.write(ctx, forget)
 }
 
 // undone returns the type and target of an activity, and whether it is the latest with these.
@@ -319,8 +323,6 @@ func (in inbound) end(ctx context.Context, r received) error {
 		return in.graph.EndFollow(ctx, who.User, r.Target)
 	case "Block":
 		return in.graph.Unblock(ctx, who, who.User, r.Target)
-	case "Like":
-		return in.posts.Unlike(ctx, who, r.Target)
 	case "Announce":
 		return in.posts.Unrepost(ctx, who, r.Target)
 	}
