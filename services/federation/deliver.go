@@ -158,12 +158,8 @@ func (c deliverer) checkNotDeleted(ctx context.Context, member string) error {
 
 // postFor returns the post of a delivery as it is now. It refuses once that is deleted.
 func (c deliverer) postFor(ctx context.Context, d schema.ActivityDelivery, a attempt) (social.Post, error) {
-	// A deletion waits for the caches. An edit does not, but its Update follows unless it has overtaken a retry.
-	if c.cfg.Steady() && !d.IsUpdate && !a.isRetry {
-		cached := c.cached(ctx)
-		if p, err := c.posts.Inspect(cached, d.Post+d.Shows); err == nil && c.checkAudience(cached, p, d) == nil {
-			return p, nil
-		}
+	if p, ok := c.cachedPostFor(ctx, d, a); ok {
+		return p, nil
 	}
 	p, err := c.posts.Inspect(ctx, d.Post+d.Shows)
 	if err != nil {
@@ -176,6 +172,18 @@ func (c deliverer) postFor(ctx context.Context, d schema.ActivityDelivery, a att
 		return p, nil
 	}
 	return p, c.checkAudience(ctx, p, d)
+}
+
+// cachedPostFor is postFor from the caches, if those suffice. A deletion waits for them. They may lack an edit, but its
+// Update then follows, unless it has overtaken a retry. No Update follows when an address becomes a mention.
+func (c deliverer) cachedPostFor(ctx context.Context, d schema.ActivityDelivery, a attempt) (social.Post, bool) {
+	if !c.cfg.Steady() || d.IsUpdate || a.isRetry {
+		return social.Post{}, false
+	}
+	ctx = c.cached(ctx)
+	p, err := c.posts.Inspect(ctx, d.Post+d.Shows)
+	isCurrent := err == nil && !p.UpdatedAt().Before(d.Edited) && len(c.posts.Unresolved(p)) == 0
+	return p, isCurrent && c.checkAudience(ctx, p, d) == nil
 }
 
 // checkAudience refuses a post that is no longer for any of the accounts behind the inbox of a delivery.

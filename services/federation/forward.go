@@ -132,7 +132,10 @@ func (c deliverer) forwardedBody(ctx context.Context, d schema.ActivityDelivery)
 	if reachOf(d) != toVisible {
 		return d.Activity, nil
 	}
-	_, err := c.posts.Get(ctx, as(d.Actor), d.Forwards)
+	_, err := c.posts.Get(c.cached(ctx), as(d.Actor), d.Forwards)
+	if err != nil {
+		_, err = c.posts.Get(ctx, as(d.Actor), d.Forwards)
+	}
 	if isRefusal(err) {
 		err = missing{err}
 	}

@@ -62,7 +62,8 @@ func (c outbox) sendPost(ctx context.Context, j job) error {
 }
 
 func (c outbox) broadcastCreate(ctx context.Context, to audience, p social.Post) error {
-	return c.broadcaster.broadcast(ctx, to, p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID})
+	create := schema.ActivityDelivery{Actor: p.Author, Post: p.ID, Edited: p.UpdatedAt()}
+	return c.broadcaster.broadcast(ctx, to, p.ID, create)
 }
 
 func (c outbox) broadcastUpdate(ctx context.Context, to audience, p social.Post) error {

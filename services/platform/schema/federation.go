@@ -225,7 +225,7 @@ type ActivityDelivery struct {
 	Activity json.RawMessage `json:"activity,omitempty"`
 	Post     string          `json:"post,omitempty"`
 	IsUpdate bool            `json:"is_update,omitempty"`
-	// Edited is the time of the edit that an Update is to carry, or a later one.
+	// Edited is the time of the edit that a Create or an Update is to carry, or a later one.
 	Edited time.Time `json:"edited,omitzero"`
 	// Shows is the post or repost that Activity contains, if any.
 	Shows string `json:"shows,omitempty"`
