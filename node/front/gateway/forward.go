@@ -33,6 +33,8 @@ const (
 	// codeDeclined is the error code with which a node rejects a forwarded request before starting
 	// to serve it.
 	codeDeclined = "declined"
+	// codeTooLarge means that the reply does not fit into a message.
+	codeTooLarge = "reply_too_large"
 )
 
 // Homes finds and calls the nodes that serve an account. routing.Homes documents it.
@@ -182,6 +184,9 @@ func (x *Exchange) forward() bool {
 			return true
 		}
 		f.counts.WithLabelValues("failed").Inc()
+		if remote, ok := errors.AsType[*p2p.RemoteError](err); ok && remote.Code == codeTooLarge {
+			break // the other owners would have the same reply
+		}
 	}
 	return false
 }
@@ -342,7 +347,7 @@ func (a *inbound) WriteHeader(status int) {
 func (a *inbound) Write(b []byte) (int, error) {
 	a.WriteHeader(http.StatusOK)
 	if len(a.reply.Body)+len(b) > p2p.MaxMessage {
-		a.failure = p2p.ErrTooLarge
+		a.failure = &p2p.RemoteError{Code: codeTooLarge, Message: p2p.ErrTooLarge.Error()}
 		return 0, a.failure
 	}
 	a.reply.Body = append(a.reply.Body, b...)

@@ -249,6 +249,19 @@ func TestUnforwardedRequestSharesSessionWithHomeNode(t *testing.T) {
 	})
 }
 
+func TestAReplyThatFitsNoMessageIsAskedOfOneOwner(t *testing.T) {
+	onCluster(t, nil, func(c *cluster) {
+		var served atomic.Int32
+		c.serve = func(x *Exchange) {
+			served.Add(1)
+			_, _ = x.Write(make([]byte, p2p.MaxMessage+1)) // a recorder never fails
+		}
+		if c.ask(c.others[0], "GET /"); served.Load() != 2 {
+			t.Errorf("it was served %d times, want by the home node and where it arrived", served.Load())
+		}
+	})
+}
+
 func TestEachZoneHasAHomeNodeAndAllKnowTheSession(t *testing.T) {
 	onCluster(t, []string{"a", "b", "c", "a", "b"}, func(c *cluster) {
 		c.ask("n0", "POST /?3")
