@@ -31,12 +31,20 @@ func (d domainSet) covers(u social.User) bool {
 	return false
 }
 
-func (s *Service) readDomains(ctx context.Context, user string) (domainSet, error) {
-	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyDomainBlock, user, "", false, 2*social.MaxDomainBlocks)) // both sides of a split may add some
-	if err != nil {
-		return nil, fmt.Errorf("read the blocked domains of %s: %w", user, err)
+// domainChunk is how many blocked domains are read at once. The row cache gets no longer ranges from other nodes.
+const domainChunk = 4096
+
+func (s *Service) readDomains(ctx context.Context, user string) (all domainSet, _ error) {
+	for after := ""; len(all) < 2*social.MaxDomainBlocks; after = all[len(all)-1] { // both sides of a split may add some
+		entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyDomainBlock, user, after, false, domainChunk))
+		if err != nil {
+			return nil, fmt.Errorf("read the blocked domains of %s: %w", user, err)
+		}
+		if all = append(all, schema.Others(entries)...); len(entries) < domainChunk {
+			break
+		}
 	}
-	return schema.Others(entries), nil
+	return all, nil
 }
 
 // DomainBlocked returns those of some accounts that are on a domain that a member blocks. Unless there are
