@@ -40,7 +40,7 @@ func (n *Node) buildFeeds(c contentParts) (feedParts, error) {
 	})
 	n.listeners.add(f.timelines.Listen)
 	f.inbox = notify.New(notify.Config{
-		Rows: n.store, Posts: c.posts, Users: c.users, Relations: c.graph, Screen: n.policy.ScreenFor,
+		Rows: n.store, Posts: c.posts, Users: c.users, Relations: c.graph, Screen: n.policy.ScreenFor, Prefetcher: n.store,
 		HasFederated: n.policy.HasFederated, Now: n.deps.Now, Watermarks: n.store.Watermarks(), PartitionOf: n.partitionOf,
 	})
 	f.lists = lists.New(lists.Config{Rows: n.store, Users: c.users, Relations: c.graph, Now: n.deps.Now})

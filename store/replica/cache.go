@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"slices"
 
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
@@ -64,31 +65,34 @@ func (rp *readPath) Versions(ctx context.Context, slots []store.Slot) []uint64 {
 	return versions
 }
 
-// Prefetch implements store.Prefetcher.
-func (rp *readPath) Prefetch(ctx context.Context, lists ...[]store.Read) {
+// Missing implements store.Prefetcher.
+func (rp *readPath) Missing(ctx context.Context, reads ...store.Read) []int {
 	if !store.RequestOf(ctx).AllowsSubscriptions() || rp.placement.Load() == nil {
-		return
+		return nil
 	}
-	var remote [][]store.Read
-	for _, list := range lists {
-		if !rp.stores(rp.partitionOf(list[0].Slot)) {
-			remote = append(remote, list)
+	var remote []int
+	for i := range reads {
+		if !rp.stores(rp.partitionOf(reads[i].Slot)) {
+			remote = append(remote, i)
 		}
 	}
-	var reads, missed []store.Read
-	ignore := func(int, rowcache.Answer) {}
-	for _, i := range rp.fromCache(ctx, len(remote), func(i int) store.Read { return probe(remote[i][0]) }, ignore) {
-		if rp.stream.subscriber.SourceFor(ctx, rp.partitionOf(remote[i][0].Slot)) != "" {
-			list := remote[i]
-			if len(list) > 1 && includes(list[1], list[0]) {
-				list = list[1:]
-			}
-			reads = append(reads, list...)
-		}
+	read := func(n int) store.Read { return probe(reads[remote[n]]) }
+	missed := rp.fromCache(ctx, len(remote), read, func(int, rowcache.Answer) {})
+	for i, n := range missed {
+		missed[i] = remote[n]
 	}
-	for _, i := range rp.fromCache(ctx, len(reads), func(i int) store.Read { return probe(reads[i]) }, ignore) {
-		if !reads[i].Family.IsIndex() || rp.copies.UsesIndexes() {
-			missed = append(missed, reads[i])
+	slices.Sort(missed)
+	return missed
+}
+
+// Prefetch implements store.Prefetcher.
+func (rp *readPath) Prefetch(ctx context.Context, reads ...store.Read) {
+	var missed []store.Read
+	asked := map[store.Read]bool{}
+	for _, i := range rp.Missing(ctx, reads...) {
+		r := reads[i]
+		if !asked[r] && rp.stream.isCacheable(r) && rp.stream.subscriber.SourceFor(ctx, rp.partitionOf(r.Slot)) != "" {
+			missed, asked[r] = append(missed, r), true
 		}
 	}
 	if len(missed) == 0 {
@@ -113,8 +117,15 @@ func probe(r store.Read) store.Read {
 	return r
 }
 
-// includes reports whether a read is another one with a higher limit.
-func includes(r, other store.Read) bool {
-	other.Limit = max(other.Limit, r.Limit)
-	return r == other
+// isCacheable reports whether a fill of a read would serve later ones. Indexes may have to be computed instead.
+func (cs *changeStream) isCacheable(r store.Read) bool {
+	return cs.cfg.Cached(r.Family) && (!r.Family.IsIndex() || cs.copies.UsesIndexes())
+}
+
+// Related returns those of Config.Related that a subscriber can cache.
+func (h streamHost) Related(e store.Entry) []store.Read {
+	if h.cfg.Related == nil {
+		return nil
+	}
+	return slices.DeleteFunc(h.cfg.Related(e), func(r store.Read) bool { return !h.isCacheable(r) })
 }

@@ -61,6 +61,8 @@ type Config struct {
 	Admit func([]store.Mutation) ([]store.Mutation, error)
 	// Cached reports whether brief requests may read a family from the row cache. Nil means all.
 	Cached func(store.Family) bool
+	// Related says what this node adds to the rows that another one fetches for its cache. Nil means nothing.
+	Related store.Related
 	// Defaults returns how a family is read and written. Nil means the zero value for all.
 	Defaults func(store.Family) store.Defaults
 	// Publication says what the change stream carries of a row and, if it is only announced, under which

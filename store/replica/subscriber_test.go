@@ -124,7 +124,7 @@ func TestScansAndCountsAreCachedAndFollowChanges(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		r := store.Range{Slot: k.Slot, Family: k.Family, Prefix: "a/", Limit: 100}
-		c.on(id(0)).Prefetch(brief(""), []store.Read{store.CountRead(r)})
+		c.on(id(0)).Prefetch(brief(""), store.CountRead(r))
 		for n := 1; n <= 5; n++ {
 			c.write(everywhere(), owners[1], put(key(int(k.Slot), fmt.Sprint("a/", n)), "v"))
 			reads := cache.fetches(func() {

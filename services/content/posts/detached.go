@@ -85,6 +85,7 @@ func (s *Service) lineageOf(ctx context.Context, viewer, id string) (l lineage, 
 	}
 	path, err := paging.Reachable(ctx, append(slices.Clip(ids), id), load)
 	l.above = ids
+	s.prefetchHosts(ctx, path)
 	for i, v := range path {
 		if v == nil {
 			continue

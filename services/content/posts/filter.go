@@ -55,6 +55,7 @@ func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []strin
 	for i, v := range seen {
 		absent[i] = v.absent
 	}
+	s.prefetchLinks(ctx, viewer, seen)
 	if err := s.applyFilter(ctx, viewer, seen, f); err != nil {
 		return nil, nil, err
 	}

@@ -35,6 +35,14 @@ func (s *Service) Lists(ctx context.Context, viewer social.Identity, author stri
 	if isLeftOut, err := s.leavesOut(ctx, viewer, author, f); isLeftOut || unlessUnavailable(err) != nil {
 		return nil, err
 	}
+	return s.openLists(ctx, viewer, author, f, answerable)
+}
+
+// openLists is Lists for an author who is not left out as a whole. It reads only the viewer's rows.
+func (s *Service) openLists(
+	ctx context.Context, viewer social.Identity, author string, f social.PostFilter,
+	answerable func() ([]store.Slot, error),
+) (lists []string, _ error) {
 	if f.Followed || f.Context == social.InHome {
 		hidden, err := s.withRow(ctx, []string{author}, func(id string) store.Key { return schema.HiddenReposts(viewer.User, id) })
 		if f.NoReposts = f.NoReposts || hidden[author]; unlessUnavailable(err) != nil {
@@ -139,10 +147,8 @@ func (s *Service) scanLists(ctx context.Context, author string, lists []string, 
 	if len(lists) == 0 {
 		return nil, nil
 	}
-	ranges := make([]store.Range, len(lists))
-	for i, list := range lists {
-		ranges[i] = schema.Sublist(schema.FamilyAuthorLists, author, list, after, older, limit)
-	}
+	ranges := rangesOfLists(author, lists, after, older, limit)
+	s.prefetchLists(ctx, ranges)
 	found, err := s.rows.ScanMany(ctx, ranges...)
 	if err != nil {
 		return nil, fmt.Errorf("list posts of %s: %w", author, err)
@@ -155,16 +161,30 @@ func (s *Service) scanLists(ctx context.Context, author string, lists []string, 
 	return ids[:min(len(ids), limit)], nil
 }
 
+func rangesOfLists(author string, lists []string, after string, older bool, limit int) []store.Range {
+	ranges := make([]store.Range, len(lists))
+	for i, list := range lists {
+		ranges[i] = schema.Sublist(schema.FamilyAuthorLists, author, list, after, older, limit)
+	}
+	return ranges
+}
+
+// isSelective reports whether a page of an author's posts should read Lists from the start.
+func (s *Service) isSelective(f social.PostFilter) bool {
+	return s.rows.UsesIndexes() && (f.Tag != "" || f.WithMedia || f.SelfReplies || f.NoReposts && f.Replies == nil)
+}
+
 // pageBy returns a page of an author's posts. Unless f is selective, it begins with the list of all, which is one scan and usually cached.
 func (s *Service) pageBy(ctx context.Context, viewer social.Identity, author string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	tolerance := s.Tolerance(f)
-	if s.rows.UsesIndexes() && (f.Tag != "" || f.WithMedia || f.SelfReplies || f.NoReposts && f.Replies == nil) {
+	if s.isSelective(f) {
 		tolerance = 0
 	}
 	page := s.timelineOf(viewer, schema.FamilyAuthorPost, author, f)
 	scanAll := page.Scan
 	page.Scan = func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 		if tolerance > 0 {
+			s.prefetch(ctx, store.ExpandedRead(schema.Of(schema.FamilyAuthorPost, author, after, older, limit)))
 			return scanAll(ctx, after, older, limit)
 		}
 		lists, err := s.Lists(ctx, viewer, author, f, nil)

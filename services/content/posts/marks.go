@@ -60,14 +60,18 @@ func (s *Service) scanMarks(ctx context.Context, user, oldest string) ([][]strin
 	if !s.cache.Tracks(ctx, user) {
 		return nil, nil
 	}
-	var ranges [len(markKinds)]store.Range
-	for i, family := range markKinds {
-		ranges[i] = schema.Of(family, user, oldest[:len(oldest)-1], false, scannedMarks) // a prefix sorts first
-	}
-	found, err := s.rows.ScanMany(ctx, ranges[:]...)
+	found, err := s.rows.ScanMany(ctx, marksFrom(user, oldest)...)
 	marked := make([][]string, len(found))
 	for i, entries := range found {
 		marked[i] = schema.Others(entries)
 	}
 	return marked, err
+}
+
+func marksFrom(user, oldest string) []store.Range {
+	ranges := make([]store.Range, len(markKinds))
+	for i, family := range markKinds {
+		ranges[i] = schema.Of(family, user, oldest[:len(oldest)-1], false, scannedMarks) // a prefix sorts first
+	}
+	return ranges
 }

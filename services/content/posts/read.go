@@ -59,12 +59,12 @@ func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref stri
 	if err != nil {
 		return none, err
 	}
-	viewer = s.reviewer(ctx, viewer)
+	viewer, f.Context = s.reviewer(ctx, viewer), social.InAccount
+	s.prefetchProfile(ctx, viewer, ref, f, pageReq)
 	author, err := s.author(ctx, viewer, ref)
 	if err != nil {
 		return none, err
 	}
-	f.Context = social.InAccount
 	return s.pageBy(ctx, viewer, author, f, pageReq)
 }
 

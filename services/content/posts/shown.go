@@ -155,6 +155,7 @@ func (s *Service) single(ctx context.Context, viewer social.Identity, p social.P
 // show completes each visible post, and returns nil for the others. A parent that cannot
 // be read is omitted.
 func (s *Service) show(ctx context.Context, viewer social.Identity, seen []resolved) ([]*social.Post, error) {
+	s.prefetchLinks(ctx, viewer, seen)
 	if err := s.findParents(ctx, viewer, seen); err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return nil, err
 	}

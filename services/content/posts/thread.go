@@ -42,13 +42,10 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 	if err != nil {
 		return none, err
 	}
-	root, ancestors, line, err := s.withAncestors(ctx, viewer, id, maxAncestors)
+	w := walk{Service: s, viewer: viewer, filter: inThread, limit: valid.Limit, depth: maxDepth, visits: maxDescendants}
+	root, ancestors, err := w.begin(ctx, id, maxAncestors)
 	if err != nil {
 		return none, err
-	}
-	w := walk{
-		Service: s, viewer: viewer, line: line,
-		filter: inThread, limit: valid.Limit, depth: maxDepth, visits: maxDescendants,
 	}
 	if from, err = w.wholePath(ctx, root.post.ID, from); err != nil {
 		return none, err
@@ -76,11 +73,11 @@ func (s *Service) WholeThread(ctx context.Context, viewer social.Identity, id st
 
 // authorFirst returns WholeThread with up to limit of the descendants that follow the first skip.
 func (s *Service) authorFirst(ctx context.Context, viewer social.Identity, id string, skip, limit int) (none social.Thread[*social.Post], _ error) {
-	root, ancestors, line, err := s.withAncestors(ctx, viewer, id, maxWhole)
+	w := walk{Service: s, viewer: viewer, limit: maxWhole, depth: maxWhole, visits: maxWhole}
+	root, ancestors, err := w.begin(ctx, id, maxWhole)
 	if err != nil {
 		return none, err
 	}
-	w := walk{Service: s, viewer: viewer, line: line, limit: maxWhole, depth: maxWhole, visits: maxWhole}
 	if _, err := w.under(ctx, root.post.ID, nil); err != nil {
 		return none, err
 	}

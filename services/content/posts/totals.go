@@ -37,15 +37,13 @@ func (s *Service) TotalsOf(ctx context.Context, authors []string) ([]Totals, err
 func (s *Service) readTotals(ctx context.Context, authors []string) ([]Totals, error) {
 	var keys []store.Key
 	var lists []store.Range
-	var reads [][]store.Read
+	var reads []store.Read
 	for _, id := range authors {
-		counts, newest := schema.CountsOfAccount(id), schema.Of(schema.FamilyAuthorPost, id, "", true, 1)
+		counts, newest := schema.CountsOfAccount(id), schema.NewestPostOf(id)
 		keys, lists = append(keys, counts, schema.User(id)), append(lists, newest)
-		reads = append(reads, []store.Read{store.RowRead(counts), store.RangeRead(newest)})
+		reads = append(reads, store.RowRead(counts), store.RangeRead(newest))
 	}
-	if s.prefetcher != nil {
-		s.prefetcher.Prefetch(ctx, reads...)
-	}
+	s.prefetch(ctx, reads...)
 	rows, err := s.rows.GetMany(ctx, keys)
 	var newest [][]store.Entry
 	if err == nil {

@@ -63,7 +63,6 @@ func (s *Service) readViews(ctx context.Context, ids []string) ([]*view, error) 
 	if len(keys) == 0 {
 		return views, nil
 	}
-	s.prefetch(ctx, keys)
 	rows, err := s.rows.GetMany(ctx, keys)
 	if err != nil {
 		return nil, fmt.Errorf("read %d posts: %w", len(keys), err)
@@ -82,26 +81,4 @@ func (s *Service) readViews(ctx context.Context, ids []string) ([]*view, error) 
 		}
 	}
 	return views, nil
-}
-
-// slotAccounts is more accounts than a slot usually has.
-const slotAccounts = 32
-
-// prefetch fetches posts that other nodes own, together with their counts, authors and Totals, which are in
-// the same slots.
-func (s *Service) prefetch(ctx context.Context, posts []store.Key) {
-	if s.prefetcher == nil {
-		return
-	}
-	lists := make([][]store.Read, len(posts))
-	for i, k := range posts {
-		inSlot := func(f store.Family, limit int) store.Read {
-			return store.RangeRead(store.Range{Slot: k.Slot, Family: f, Reverse: true, Limit: limit})
-		}
-		lists[i] = []store.Read{
-			store.RowRead(k), store.RangeRead(schema.CountsOfPost(k.Sort)),
-			inSlot(schema.FamilyUser, slotAccounts), inSlot(schema.FamilyAccountCounts, slotAccounts), inSlot(schema.FamilyAuthorPost, 1),
-		}
-	}
-	s.prefetcher.Prefetch(ctx, lists...)
 }

@@ -28,6 +28,13 @@ type walk struct {
 	last     []string // where the next page begins: to the last post found, unless visited ended the page
 }
 
+// begin returns the post at which the walk begins and its ancestors, like withAncestors.
+func (w *walk) begin(ctx context.Context, id string, limit int) (root resolved, ancestors []resolved, err error) {
+	w.prefetchReplies(ctx, id)
+	root, ancestors, w.line, err = w.withAncestors(ctx, w.viewer, id, limit)
+	return root, ancestors, err
+}
+
 // wholePath adds the hidden posts to the path in a cursor.
 func (w *walk) wholePath(ctx context.Context, root string, path []string) (whole []string, _ error) {
 	for _, id := range path {
@@ -159,6 +166,7 @@ func (w *walk) through(ctx context.Context, parent string, ids []string) (stoppe
 	if err != nil {
 		return false, err
 	}
+	w.prefetchReplies(ctx, slices.DeleteFunc(passable, func(id string) bool { return !branches[id] })...)
 	for i, v := range seen {
 		if w.visited == w.visits {
 			w.last = w.examined

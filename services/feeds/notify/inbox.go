@@ -41,7 +41,9 @@ func (s *Service) inboxBelow(ctx context.Context, who social.Identity, unreadOnl
 	polled.MayBeTouched = func(id string) bool { return filtered[id] }
 	rows, err := paging.BelowWatermark(ctx, polled, func(e store.Entry) string { return schema.Other(e.Key) }, "", true, social.MaxNotifications,
 		func(after string, limit int) ([]store.Entry, error) {
-			rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, after, true, limit))
+			list := schema.Of(schema.FamilyNotification, who.User, after, true, limit)
+			s.prefetchInbox(ctx, who.User, list)
+			rows, err := s.rows.Scan(ctx, list)
 			for _, e := range rows {
 				if schema.IsSet(e.Row, schema.FieldFiltered) {
 					filtered[schema.Other(e.Key)] = true
@@ -98,6 +100,7 @@ func (s *Service) filter(ctx context.Context, who social.Identity, all []entry) 
 	if err != nil {
 		return nil, err
 	}
+	s.prefetchPosts(ctx, all)
 	hidden, err := s.hidden(ctx, who, actors(all), s.relations.MutedNotifications)
 	if err != nil {
 		return nil, err

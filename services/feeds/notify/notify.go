@@ -67,6 +67,8 @@ type Config struct {
 	// Watermarks, which may be nil, are told of new ids, and bound the pages.
 	Watermarks  *watermark.Watermarks
 	PartitionOf func(store.Slot) store.Partition
+	// Prefetcher, which may be nil, saves round trips for the rows of other nodes.
+	Prefetcher store.Prefetcher
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -84,6 +86,7 @@ type Service struct {
 	now       func() time.Time
 
 	hasFederated func(context.Context) bool
+	prefetcher   store.Prefetcher // may be nil
 }
 
 // New returns a Service.
@@ -100,6 +103,7 @@ func New(cfg Config) *Service {
 	return &Service{
 		rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, now: cfg.Now,
 		hasFederated: cfg.HasFederated, watermarks: cfg.Watermarks, partitionOf: cfg.PartitionOf,
+		prefetcher: cfg.Prefetcher,
 	}
 }
 

@@ -13,6 +13,10 @@ import (
 // for kinds that this one does not know, and each kind has a one-byte code.
 const maxPreferences = 255
 
+func preferencesOf(user string) store.Range {
+	return schema.Of(schema.FamilyNotifyPreference, user, "", false, maxPreferences)
+}
+
 // Preferences returns, for each kind of notification, the accounts from which the user wants it.
 // The default is everybody.
 func (s *Service) Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error) {
@@ -24,7 +28,7 @@ func (s *Service) Preferences(ctx context.Context, who social.Identity) (social.
 }
 
 func (s *Service) preferences(ctx context.Context, user string) (p social.NotificationPreferences, err error) {
-	rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotifyPreference, user, "", false, maxPreferences))
+	rows, err := s.rows.Scan(ctx, preferencesOf(user))
 	if err != nil {
 		return p, fmt.Errorf("read preferences of %s: %w", user, err)
 	}

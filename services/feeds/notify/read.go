@@ -15,9 +15,13 @@ import (
 // they were written concurrently.
 const maxMarkers = 100
 
+func markersOf(user string) store.Range {
+	return schema.Of(schema.FamilyNotificationRead, user, "", true, maxMarkers)
+}
+
 // marked returns which notifications a user has read, and the marker rows that record it.
 func (s *Service) marked(ctx context.Context, user string) (mark schema.ReadMark, rows []store.Entry, err error) {
-	rows, err = s.rows.Scan(ctx, schema.Of(schema.FamilyNotificationRead, user, "", true, maxMarkers))
+	rows, err = s.rows.Scan(ctx, markersOf(user))
 	if err != nil {
 		return mark, nil, fmt.Errorf("read markers of %s: %w", user, err)
 	}

@@ -22,12 +22,7 @@ func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFi
 		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your home timeline")
 	}
 	f.Followed = true
-	if s.prefetcher != nil {
-		reads := schema.ReaderRows(who.User)
-		slices.Reverse(reads) // the first decides whether they are fetched, and others' pages cache the account
-		own := schema.Of(schema.FamilyAuthorPost, who.User, "", true, min(max(pageReq.Limit, 1), social.MaxPage)+1+paging.Spare)
-		s.prefetcher.Prefetch(ctx, append(reads, store.RangeRead(own)))
-	}
+	s.prefetchReader(ctx, who.User, min(max(pageReq.Limit, 1), social.MaxPage)+1+paging.Spare)
 	depth := watermark.Posts
 	if tags, _ := s.posts.FollowedTags(ctx, who); len(tags) > 0 { // home reports the error
 		depth = watermark.Derived
@@ -151,11 +146,13 @@ func (s *Service) readView(ctx context.Context, v *view, terms []uint64, u *unio
 		return ok, nil
 	}
 	more := v.below(u.limit)
+	more.isShown = u.isShown && u.older && (u.after == "" || more.after != "") // not if the page is elsewhere
 	ctx, tracked := memo.Track(ctx)
 	if err := s.mergeAuthors(ctx, &more, v.authorsIn(func(group int) bool { return terms[group] != 0 })); err != nil || !tracked() {
 		return false, err // another owner has answered, and may have lacked a post that has already arrived
 	}
 	v.extend(&more, terms)
+	u.hasMergedMany, u.ofView = more.hasMergedMany, more.takePostReads() // with those beyond the page, which come next
 	ids, ok := v.page(u)
 	u.addIDs(ids)
 	return ok, nil

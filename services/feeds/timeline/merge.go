@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sort"
 
 	"golang.org/x/sync/errgroup"
 
@@ -15,8 +16,6 @@ import (
 const (
 	// maxConcurrent is the maximum number of goroutines that read lists for one page.
 	maxConcurrent = 16
-	// readAhead is how many further rows of a list are fetched from another node, which usually saves the next round trip.
-	readAhead = 2 * growth
 	// growth is the factor by which each further scan of a list is longer than the last.
 	growth = 4
 	// pageRows is the maximum number of rows in one scan or write, and of lists that are scanned at once.
@@ -33,7 +32,12 @@ type union struct {
 	limit     int
 	home      *view // if not nil, it takes only the posts of authors that belong there
 	narrowing *narrowing
+	isShown   bool // its posts will be loaded
 	ids       []string
+
+	hasMergedMany bool          // several lists at once, so the ids do not all come from a view
+	unfetched     []store.Entry // the rows that ids came from, until their posts are prefetched
+	ofView        []store.Read  // to prefetch too, for the posts by which the page has extended a view
 }
 
 // full reports whether the union has as many ids as it can hold.
@@ -54,9 +58,17 @@ func (u *union) add(entries []store.Entry, read int) {
 			return
 		}
 		if u.home == nil || e.Key.Family != schema.FamilyAuthorPost || u.home.takes(e, read) {
-			u.insert(id)
+			if u.insert(id); u.isShown && u.hasMergedMany {
+				u.unfetched = append(u.unfetched, e)
+			}
 		}
 	}
+}
+
+// has reports whether an id is in the union.
+func (u *union) has(id string) bool {
+	at := sort.Search(len(u.ids), func(i int) bool { return !u.precedes(u.ids[i], id) })
+	return at < len(u.ids) && u.ids[at] == id
 }
 
 // addIDs adds ids that are in the union's order.
@@ -90,11 +102,27 @@ func (u *union) taggedWith(tags []string) []store.Range {
 	return lists
 }
 
+// listScan is the next scan of a list.
+type listScan struct {
+	store.Range
+	read int // rows so far
+}
+
+// isDoneWith reports whether the rest of a list comes too late.
+func (u *union) isDoneWith(scan listScan) bool {
+	return scan.read > 0 && !u.wantsAfter(schema.Last(store.Key{Sort: scan.After}))
+}
+
 // merge adds lists to a union, pageRows of them at a time.
 func (s *Service) merge(ctx context.Context, u *union, lists []store.Range) error {
-	first := 2 * u.limit / max(len(lists), 1)
+	u.hasMergedMany = u.hasMergedMany || len(lists) > 1
+	first := min(max(2*u.limit/max(len(lists), 1), 1), u.limit)
 	for some := range slices.Chunk(lists, pageRows) {
-		if err := s.mergeSome(ctx, u, some, min(max(first, 1), u.limit)); err != nil {
+		scans := make([]listScan, len(some))
+		for i, list := range some {
+			scans[i].Range, scans[i].Limit = list, first
+		}
+		if err := s.mergeSome(ctx, u, scans); err != nil {
 			return err
 		}
 	}
@@ -103,42 +131,45 @@ func (s *Service) merge(ctx context.Context, u *union, lists []store.Range) erro
 
 // mergeSome reads the first rows of each list, and reads on only in those whose last row could make it into
 // the union. So it reads about one row per list and a few per id, in a few rounds.
-func (s *Service) mergeSome(ctx context.Context, u *union, lists []store.Range, rows int) error {
-	for read := 0; len(lists) > 0; rows = min(rows*growth, max(u.limit, min(read, pageRows))) {
-		for i := range lists {
-			lists[i].Limit = rows
+//
+// Scans that need another node wait until no others are left. They then share a request, and the union so far tells
+// which of their posts to fetch with them.
+func (s *Service) mergeSome(ctx context.Context, u *union, scans []listScan) (err error) {
+	var missing []listScan
+	for all := len(scans); err == nil && len(scans)+len(missing) > 0; {
+		if scans, missing = s.setAsideMissing(ctx, scans, missing); len(scans) == 0 {
+			scans, missing = slices.DeleteFunc(missing, u.isDoneWith), nil
+			s.prefetchLists(ctx, u, scans, all)
 		}
-		found, err := s.scanReachable(ctx, lists)
-		if err != nil {
-			return err
-		}
-		for _, entries := range found {
-			u.add(entries, read)
-		}
-		unfinished := lists[:0]
-		for i, list := range lists {
-			if len(found[i]) == rows && u.wantsAfter(schema.Last(found[i][rows-1].Key)) {
-				list.After = found[i][rows-1].Key.Sort
-				unfinished = append(unfinished, list)
-			}
-		}
-		lists, read = unfinished, read+rows
+		scans, err = s.mergeRound(ctx, u, scans)
 	}
-	return nil
+	return err
+}
+
+// mergeRound makes scans, and replaces them with the next ones.
+func (s *Service) mergeRound(ctx context.Context, u *union, scans []listScan) ([]listScan, error) {
+	lists := make([]store.Range, len(scans))
+	for i := range scans {
+		lists[i] = scans[i].Range
+	}
+	found, err := s.scanReachable(ctx, lists)
+	if err != nil {
+		return nil, err
+	}
+	unfinished := scans[:0]
+	for i, scan := range scans {
+		if u.add(found[i], scan.read); len(found[i]) == scan.Limit {
+			scan.After, scan.read = found[i][scan.Limit-1].Key.Sort, scan.read+scan.Limit
+			scan.Limit = min(scan.Limit*growth, max(u.limit, min(scan.read, pageRows)))
+			unfinished = append(unfinished, scan)
+		}
+	}
+	return slices.DeleteFunc(unfinished, u.isDoneWith), nil
 }
 
 // scanReachable scans lists with one request per owner. It leaves out those whose owners cannot be
 // reached, since their posts could not be shown either. The store notes that as a gap.
 func (s *Service) scanReachable(ctx context.Context, lists []store.Range) ([][]store.Entry, error) {
-	if s.prefetcher != nil && len(lists) > 1 {
-		reads := make([][]store.Read, len(lists))
-		for i, list := range lists {
-			ahead := list
-			ahead.Limit += readAhead
-			reads[i] = []store.Read{store.RangeRead(list), store.RangeRead(ahead)}
-		}
-		s.prefetcher.Prefetch(ctx, reads...)
-	}
 	found, err := s.rows.ScanMany(ctx, lists...)
 	if !errors.Is(err, store.ErrUnavailable) {
 		return found, err

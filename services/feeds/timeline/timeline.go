@@ -224,9 +224,12 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 	selected := &selection{s: s, viewer: viewer, filter: f}
 	page, err := paging.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
-			u := union{after: after, older: older, limit: limit, narrowing: narrowing}
-			err := fill(ctx, &u)
-			return u.ids, err
+			u := union{after: after, older: older, limit: limit, narrowing: narrowing, isShown: true}
+			if err := fill(ctx, &u); err != nil {
+				return nil, err
+			}
+			s.prefetchPosts(ctx, &u)
+			return u.ids, nil
 		},
 		Load: func(ctx context.Context, ids []string) ([]*social.Post, error) {
 			posts, err := selected.load(ctx, ids)

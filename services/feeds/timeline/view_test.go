@@ -21,6 +21,19 @@ import (
 type lossy struct {
 	terms [servicetest.Partitions]uint64
 	down  [servicetest.Partitions]bool
+	// Any read of a partition that is uncached would ask another node.
+	uncached [servicetest.Partitions]bool
+}
+
+func (l *lossy) Prefetch(context.Context, ...store.Read) {}
+
+func (l *lossy) Missing(_ context.Context, reads ...store.Read) (missing []int) {
+	for i, r := range reads {
+		if l.uncached[servicetest.PartitionOf(r.Slot)] {
+			missing = append(missing, i)
+		}
+	}
+	return missing
 }
 
 func (l *lossy) Versions(_ context.Context, slots []store.Slot) (terms []uint64) {
@@ -36,7 +49,10 @@ func (l *lossy) Versions(_ context.Context, slots []store.Slot) (terms []uint64)
 
 // service returns a Service that hears nothing of partitions that are down, which ends their term.
 func (l *lossy) service(f fixture) *timeline.Service {
-	s := timeline.New(timeline.Config{Rows: f.rows, Posts: f.posts, Cache: f.rows.NewCache(), Versions: l, PartitionOf: servicetest.PartitionOf})
+	s := timeline.New(timeline.Config{
+		Rows: f.rows, Posts: f.posts, Cache: f.rows.NewCache(), Versions: l, PartitionOf: servicetest.PartitionOf,
+		Prefetcher: l,
+	})
 	f.rows.Listen(func(e store.Event) {
 		if l.down[e.Partition] {
 			l.terms[e.Partition]++
@@ -83,6 +99,10 @@ func TestAViewEqualsTheMergeWhateverHappens(t *testing.T) {
 			"lose or regain a source": func(r *rapid.T) {
 				p := servicetest.PartitionOf(schema.User(author.Draw(r, "author")).Slot)
 				stream.down[p] = !stream.down[p]
+			},
+			"cache or evict": func(r *rapid.T) {
+				p := servicetest.PartitionOf(schema.User(author.Draw(r, "author")).Slot)
+				stream.uncached[p] = !stream.uncached[p]
 			},
 			"read": func(r *rapid.T) {
 				want := newestFirst(slices.DeleteFunc(slices.Collect(maps.Keys(written)), func(id string) bool { return unfollowed[written[id]] }))

@@ -41,7 +41,8 @@ var (
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyDomainBlock = family(Kind{Number: 250, Name: "blocked domains", Key: Parts{userID("user"), label("domain")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
-		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Restricts, Priority: 1})
+		Prefetched: true,
+		Export:     imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Restricts, Priority: 1})
 	FamilyServer = family(Kind{Number: 251, Name: "other server", Key: Parts{label("host")},
 		Origin: source, Lifetime: never, Handler: nobody, Indexed: true,
 		Export: notExported(ofOtherServers), Restore: notRestored(ofOtherServers), Feed: notFed(ofOtherServers), Access: Neutral})

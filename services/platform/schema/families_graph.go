@@ -8,7 +8,7 @@ import (
 // Relations between two accounts.
 var (
 	FamilyFollowing = family(Kind{Number: 4, Name: "following", Key: Parts{userID("user"), userID("followee")},
-		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true, Prefetched: true, Stream: store.Published, Tie: true,
+		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true, Stream: store.Published, Tie: true,
 		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeFollow, Public: true}, Access: Grants})
 	FieldSince = field(Field{Number: 1, Name: "created at the source"}, FamilyFollowing, FamilyLiked) // of an imported row
 

@@ -2,7 +2,6 @@ package schema
 
 import (
 	"slices"
-	"sync"
 
 	"grapevine/services/social"
 	"grapevine/store"
@@ -39,18 +38,3 @@ func ReadersOf(listed store.Entry) Readers {
 
 // Include reports whether the post belongs in the home timeline of its author, or of a follower.
 func (r Readers) Include(reader string) bool { return r.all || slices.Contains(r.only, reader) }
-
-// fewRows is more rows than most accounts have in any of the families of ReaderRows.
-const fewRows = 512
-
-var prefetched = sync.OnceValue(func() []store.Family { return familiesWhere(func(k *Kind) bool { return k.Prefetched }) })
-
-// ReaderRows returns reads of the rows that affect how every page looks to a user, for
-// Prefetcher.Prefetch.
-func ReaderRows(user string) []store.Read {
-	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
-	for _, family := range prefetched() {
-		reads = append(reads, store.RangeRead(Of(family, user, "", true, fewRows)))
-	}
-	return reads
-}

@@ -35,6 +35,7 @@ func kinds() []kind {
 		// The requests of a visit.
 		api("app home", home),
 		api("app home, page 2", home+"&max_id={older}"),
+		api("app home, read on", home+"&max_id={older}").after(memberReads(home)),
 		api("app home, new post", home).after(friendPosts),
 		api("app home, quiet", home).afterQuiet(),
 		api("app notifications", notifications),
@@ -99,6 +100,13 @@ func (k kind) afterQuiet() kind {
 }
 
 func friendPosts(w *world, _ turn) { w.Post(0, w.readers[friend], "Apples are late") }
+
+func memberReads(line string) func(*world, turn) {
+	return func(w *world, t turn) {
+		r := api("", line).request(w, t)
+		w.verify(r, w.serve(r))
+	}
+}
 
 // api returns a request of the member. Its line has a method, a path, and possibly a body.
 func api(name, line string) kind {

@@ -10,14 +10,11 @@ type floor struct {
 func least() map[string][]floor {
 	cached := floor{2, 1, 0, "forward to the home node, whose caches have the rest"}
 	return map[string][]floor{
-		"app home":          {{18, 4, 0, "forward; lists from 4 peers; posts from 2; their parents from 2"}, cached},
-		"app home, page 2":  {{22, 4, 0, "forward; lists from 4 peers; posts from 3; what they name from 3"}, cached},
+		"app home":          {{12, 3, 0, "forward; lists with their posts from 4 peers; a parent from 1"}, cached},
+		"app home, page 2":  {{18, 4, 0, "forward; lists and posts from 4 peers; links from 3; a grandparent"}, cached},
 		"app notifications": {{10, 2, 0, "forward; the actors, their counts and a parent from 4 peers"}, cached},
 		"app a post":        {{4, 2, 0, "forward; the post, its counts and its author are in one slot"}, cached},
-		"app a thread": {
-			{8, 2, 0, "the member's rows beside the post's; replies from 2 peers"},
-			{2, 1, 0, "the session from the home node"},
-		},
+		"app a thread":      {{4, 2, 0, "forward; the post and its list of replies, which the home node stores"}, cached},
 		"app a profile":     {{4, 2, 0, "forward; the account and its counts are in one slot"}, cached},
 		"app profile posts": {{6, 3, 0, "forward; the list and its posts are in one slot; those mentioned"}, cached},
 		"app like": {

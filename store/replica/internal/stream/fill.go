@@ -39,6 +39,10 @@ type fillRead struct {
 
 func fillReadOf(r store.Read) fillRead { return fillRead{Kind: r.Kind, Span: wire.SpanOf(r.Range)} }
 
+func (r fillRead) isMalformed() bool {
+	return r.Kind > store.ReadCount || r.Span.Limit < 1 || r.Kind == store.ReadRange && r.Span.Limit > wire.MaxRead
+}
+
 // FillRequest asks a source for rows of any partitions, and for the records that the caller lacks.
 type FillRequest struct {
 	ID    string                 `cbor:"1,keyasint,omitempty"`
@@ -46,6 +50,15 @@ type FillRequest struct {
 	Log   uint64                 `cbor:"3,keyasint"`
 	From  uint64                 `cbor:"4,keyasint"` // the caller's position in the log
 	Reads []fillRead             `cbor:"5,keyasint"`
+	// Related asks for the reads that are related to single rows, and to the entries that Expansions select.
+	Related    bool        `cbor:"6,keyasint,omitempty"`
+	Expansions []expansion `cbor:"7,keyasint,omitempty"`
+}
+
+func (r FillRequest) isMalformed() bool {
+	isStray := func(e expansion) bool { return e.Read < 0 || e.Read >= len(r.Reads) || e.Rows < 1 }
+	return max(len(r.Reads), len(r.Expansions)) > wire.MaxRead ||
+		slices.ContainsFunc(r.Reads, fillRead.isMalformed) || slices.ContainsFunc(r.Expansions, isStray)
 }
 
 // FillReply has one result for each read.
@@ -53,6 +66,8 @@ type FillReply struct {
 	Results  []fillResult `cbor:"1,keyasint"`
 	Position uint64       `cbor:"2,keyasint"` // the results reflect the log up to here
 	Changes  Part         `cbor:"3,keyasint"` // so that no batch can replace the results with older rows
+	// Related has further reads, which the source has chosen. Their results follow those of the request.
+	Related []fillRead `cbor:"4,keyasint,omitempty"`
 }
 
 type fillResult struct {
@@ -62,34 +77,48 @@ type fillResult struct {
 	Last  string
 }
 
+// filler answers reads from one snapshot of this node's rows.
+type filler struct {
+	snapshot Snapshot
+	lasts    map[Group]string
+}
+
 // readAll answers reads from one snapshot of this node's rows.
-func readAll(rows Rows, reads []fillRead) ([]rowcache.Result, error) {
-	results := make([]rowcache.Result, len(reads))
-	err := rows.View(func(snapshot Snapshot) (err error) {
-		lasts := map[Group]string{}
-		for i, read := range reads {
-			r := read.Span.Range()
-			group := GroupOf(store.Key{Slot: r.Slot, Family: r.Family})
-			last, known := lasts[group]
-			if read.Last && !known {
-				if results[i], err = readEnd(snapshot, read.Kind, r); err != nil {
-					return err
-				}
-				last, known = results[i].Last, true
-				lasts[group] = last
-			}
-			if results[i].Count == 0 && (!known || r.Prefix <= last) { // most groups are empty, and a new post's rows sort after the last key
-				if results[i], err = readOne(snapshot, read.Kind, r); err != nil {
-					return err
-				}
-			}
-			if read.Last {
-				results[i].Last, results[i].HasLast = last, true
-			}
-		}
-		return nil
+func readAll(rows Rows, reads []fillRead) (results []rowcache.Result, err error) {
+	err = rows.View(func(snapshot Snapshot) (err error) {
+		results, err = filler{snapshot, map[Group]string{}}.readAll(reads)
+		return err
 	})
 	return results, err
+}
+
+func (f filler) readAll(reads []fillRead) (results []rowcache.Result, err error) {
+	results = make([]rowcache.Result, len(reads))
+	for i := 0; i < len(reads) && err == nil; i++ {
+		results[i], err = f.read(reads[i])
+	}
+	return results, err
+}
+
+func (f filler) read(read fillRead) (result rowcache.Result, err error) {
+	r := read.Span.Range()
+	group := GroupOf(store.Key{Slot: r.Slot, Family: r.Family})
+	last, known := f.lasts[group]
+	if read.Last && !known {
+		if result, err = readEnd(f.snapshot, read.Kind, r); err != nil {
+			return result, err
+		}
+		last, known = result.Last, true
+		f.lasts[group] = last
+	}
+	// Most groups are empty, and a new post's rows sort after the last key.
+	if result.Count == 0 && (!known || r.Prefix <= last) {
+		result, err = readOne(f.snapshot, read.Kind, r)
+	}
+	if read.Last {
+		result.Last, result.HasLast = last, true
+	}
+	return result, err
 }
 
 // readEnd returns the greatest sort key in the row group of a read, "" if it is empty. Most short reads are of the newest
@@ -157,19 +186,22 @@ func (s *Subscriber) FillFrom(ctx context.Context, node p2p.NodeID, needs []wire
 	}
 	from := s.source(node)
 	request := FillRequest{ID: store.RequestOf(ctx).Name(), Needs: needs, Log: from.log.Load(), From: from.next.Load(), Reads: make([]fillRead, len(reads))}
-	fills := make([]*rowcache.Fill, len(reads))
+	fills, versions := make([]*rowcache.Fill, len(reads)), map[store.Slot]uint64{}
 	for i, r := range reads {
 		request.Reads[i] = fillReadOf(r)
 		if version := s.SlotVersion(r.Slot); version != localVersion && s.cfg.Cached(r.Family) && s.isSource(from, r.Slot) {
 			fills[i] = new(s.cache.Begin(r, version))
-			request.Reads[i].Last = fills[i].WantsLast
+			request.Reads[i].Last, request.Related, versions[r.Slot] = fills[i].WantsLast, true, version
+			if r.Expand.Rows > 0 {
+				request.Expansions = append(request.Expansions, expansion{Read: i, Rows: r.Expand.Rows, Floor: r.Expand.Floor})
+			}
 		}
 	}
 	reply, err := s.cluster.Fill(ctx, node, request)
 	if err != nil {
 		return nil, err
 	}
-	results, err := reply.decode(request.Reads)
+	results, err := reply.decode(slices.Concat(request.Reads, reply.Related))
 	if err != nil {
 		return nil, err
 	}
@@ -181,11 +213,37 @@ func (s *Subscriber) FillFrom(ctx context.Context, node p2p.NodeID, needs []wire
 			memo.Untracked(ctx)
 		}
 	}
-	return results, nil
+	if tracked {
+		s.cacheRelated(from, reply, results[len(reads):], versions)
+	}
+	return results[:len(reads)], nil
 }
 
-func (r FillReply) decode(reads []fillRead) ([]rowcache.Result, error) {
-	if len(r.Results) != len(reads) {
+// encode sets the results. It leaves out the related ones that would make the reply large.
+func (r *FillReply) encode(results []rowcache.Result) error {
+	size, asked := 0, len(results)-len(r.Related)
+	r.Results = make([]fillResult, 0, len(results))
+	for i, result := range results {
+		var rows []byte
+		for _, e := range result.Entries {
+			rows = e.Row.Append(wire.AppendKey(rows, e.Key))
+		}
+		if size += len(rows) + len(result.Last) + 16; i >= asked {
+			if size += len(r.Related[i-asked].Span.Prefix) + len(r.Related[i-asked].Span.After); size > maxRelatedBytes {
+				r.Related = r.Related[:i-asked]
+				break
+			}
+		}
+		if size > wire.MaxFound-maxLag {
+			return wire.ErrTooMuch
+		}
+		r.Results = append(r.Results, fillResult{Rows: rows, Count: result.Count, Last: result.Last})
+	}
+	return nil
+}
+
+func (r *FillReply) decode(reads []fillRead) ([]rowcache.Result, error) {
+	if len(r.Results) != len(reads) || slices.ContainsFunc(r.Related, fillRead.isMalformed) {
 		return nil, wire.ErrMalformed
 	}
 	results := make([]rowcache.Result, len(reads))
@@ -208,10 +266,7 @@ func (r FillReply) decode(reads []fillRead) ([]rowcache.Result, error) {
 
 // HandleFill answers a peer's reads.
 func (pub *Publisher) HandleFill(ctx context.Context, request FillRequest) (reply FillReply, err error) {
-	malformed := func(r fillRead) bool {
-		return r.Kind > store.ReadCount || r.Span.Limit < 1 || r.Kind == store.ReadRange && r.Span.Limit > wire.MaxRead
-	}
-	if len(request.Reads) > wire.MaxRead || slices.ContainsFunc(request.Reads, malformed) {
+	if request.isMalformed() {
 		return reply, wire.ErrMalformed
 	}
 	unserved := func(r fillRead) bool { return !pub.node.Offers(pub.node.Ring().PartitionOf(r.Span.Slot)) }
@@ -224,24 +279,22 @@ func (pub *Publisher) HandleFill(ctx context.Context, request FillRequest) (repl
 	pub.mu.Lock()
 	reply.Position = pub.end() // before the read, so that no change is missed
 	pub.mu.Unlock()
-	results, err := readAll(pub.node, request.Reads)
+	var results []rowcache.Result
+	err = pub.node.View(func(snapshot Snapshot) (err error) {
+		f := filler{snapshot, map[Group]string{}}
+		if results, err = f.readAll(request.Reads); err == nil && request.Related {
+			reply.Related, results = f.addRelated(request, results, pub.node.Related)
+		}
+		return err
+	})
 	if err != nil {
 		return reply, err
 	}
 	if slices.ContainsFunc(request.Reads, unserved) { // the copy may have been dropped meanwhile
 		return reply, wire.ErrNotServing
 	}
-	size := 0
-	reply.Results = make([]fillResult, len(results))
-	for i, r := range results {
-		var rows []byte
-		for _, e := range r.Entries {
-			rows = e.Row.Append(wire.AppendKey(rows, e.Key))
-		}
-		if size += len(rows) + len(r.Last) + 16; size > wire.MaxFound-maxLag {
-			return FillReply{}, wire.ErrTooMuch
-		}
-		reply.Results[i] = fillResult{Rows: rows, Count: r.Count, Last: r.Last}
+	if err := reply.encode(results); err != nil {
+		return FillReply{}, err
 	}
 	pub.mu.Lock()
 	defer pub.mu.Unlock()

@@ -48,6 +48,8 @@ type Node interface {
 	Offers(store.Partition) bool
 	// Vector returns a copy of the dots that are applied in a partition.
 	Vector(store.Partition) *causal.Vector
+	// Related is a store.Related.
+	Related(store.Entry) []store.Read
 	// Await waits until this node meets the demands of a read, or returns why it cannot.
 	Await(context.Context, []wire.PartitionDemand) error
 	// Deliver calls a peer's Subscriber.HandleDeliver.

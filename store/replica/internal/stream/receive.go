@@ -87,6 +87,7 @@ func (s *Subscriber) applyLocked(from *source, part Part) bool {
 
 // applyRecord passes the record that ends at a position to the row cache, the caches above it, and the listener.
 func (s *Subscriber) applyRecord(r *Record, position uint64) {
+	s.subscriptions[r.Partition].latest.Store(position)
 	version, keys := s.subscriptions[r.Partition].version(), make([]store.Key, len(r.Rows))
 	for i, e := range r.Rows {
 		if keys[i] = e.Key; r.Announced[i] {

@@ -3,6 +3,7 @@ package stream
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -37,6 +38,9 @@ type pair struct {
 
 	work  *watermark.Tracker // the owner's
 	heard []heardWork
+
+	related  store.Related // may be nil
+	replying func()        // runs while the reply to a fill is on its way; may be nil
 
 	beforeFinalizing            atomic.Bool
 	losing, unreachable, behind atomic.Bool
@@ -109,8 +113,24 @@ func (p *pair) hear(_ p2p.NodeID, u watermark.Update) {
 	p.heard = append(p.heard, heardWork{u, string(birth.Value)})
 }
 
-func (p *pair) Scan(store.Range) ([]store.Entry, error) {
-	return []store.Entry{{Key: key, Row: p.rows[key]}}, nil
+func (p *pair) Related(e store.Entry) []store.Read {
+	if p.related == nil {
+		return nil
+	}
+	return p.related(e)
+}
+
+func (p *pair) Scan(r store.Range) (found []store.Entry, _ error) {
+	for k, row := range p.rows {
+		if k.Slot == r.Slot && k.Family == r.Family && strings.HasPrefix(k.Sort, r.Prefix) {
+			found = append(found, store.Entry{Key: k, Row: row})
+		}
+	}
+	slices.SortFunc(found, func(a, b store.Entry) int { return strings.Compare(a.Key.Sort, b.Key.Sort) })
+	if r.Reverse {
+		slices.Reverse(found)
+	}
+	return found[:min(len(found), r.Limit)], nil
 }
 
 func (p *pair) View(fn func(Snapshot) error) error {
@@ -135,6 +155,9 @@ func (p *pair) Renew(ctx context.Context, _ p2p.NodeID, request RenewRequest) (R
 }
 
 func (p *pair) Fill(ctx context.Context, _ p2p.NodeID, request FillRequest) (FillReply, error) {
+	if p.replying != nil {
+		defer p.replying()
+	}
 	return p.publisher.HandleFill(ctx, request)
 }
 
@@ -161,7 +184,9 @@ func (p *pair) Deliver(ctx context.Context, _ p2p.NodeID, part Part) error {
 }
 
 // write commits a value of key on the owner, and waits for its batch.
-func (p *pair) write(value string) causal.Dot {
+func (p *pair) write(value string) causal.Dot { return p.put(key, value) }
+
+func (p *pair) put(key store.Key, value string) causal.Dot {
 	p.mu.Lock()
 	dot := causal.Dot{Replica: 1, Seq: p.vector.Len() + 1}
 	row := crdt.Row{}.Put(dot, 1, []byte(value))
@@ -177,6 +202,11 @@ const miss = "(not cached)"
 
 // expect checks what the cache answers a request for key.
 func (p *pair) expect(ctx context.Context, want string) {
+	p.t.Helper()
+	p.expectAt(ctx, key, want)
+}
+
+func (p *pair) expectAt(ctx context.Context, key store.Key, want string) {
 	p.t.Helper()
 	got := miss
 	if p.subscriber.Subscribed(ctx, key.Slot) {
@@ -387,6 +417,10 @@ func TestInvalidRequestsAreMalformed(t *testing.T) {
 		}
 		if _, err := p.Fill(t.Context(), "owner", FillRequest{Reads: []fillRead{{}}}); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("a fill without a limit: %v", err)
+		}
+		stray := FillRequest{Expansions: []expansion{{Rows: 1}}}
+		if _, err := p.Fill(t.Context(), "owner", stray); !errors.Is(err, wire.ErrMalformed) {
+			t.Errorf("an expansion without a read: %v", err)
 		}
 	})
 }

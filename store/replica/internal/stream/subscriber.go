@@ -37,6 +37,7 @@ type subscription struct {
 	term   atomic.Uint64                 // the clock when changes were last missed
 	after  atomic.Uint64                 // the clock at its start, or at this node's last write: only a later renewal counts
 	vector atomic.Pointer[causal.Vector] // writes whose changes have arrived; may be nil
+	latest atomic.Uint64                 // the position of the last change in the source's log, or 0
 
 	// The rest is guarded by Subscriber.mu.
 	began  uint64     // the clock at its start, until the source has confirmed it; then 0
@@ -369,6 +370,7 @@ func (s *Subscriber) subscribe(p store.Partition, from *source, now time.Time) {
 // restart invalidates a subscription's cached rows and sets its source, which may be nil.
 func (s *Subscriber) restart(l *subscription, from *source) {
 	l.vector.Store(nil)
+	l.latest.Store(0)
 	l.from.Store(from)
 	l.term.Store(s.clock.Add(1))
 }
