@@ -8,12 +8,21 @@ import (
 	"grapevine/store"
 )
 
+// fewNew is how many notifications a reader who returns is assumed to have got meanwhile.
+const fewNew = 2
+
 // prefetchInbox fetches a user's notifications from another node, with their causes and what else decides on them.
 func (s *Service) prefetchInbox(ctx context.Context, user string, list store.Range) {
-	if s.prefetcher != nil {
-		markers, preferences := store.RangeRead(markersOf(user)), store.RangeRead(preferencesOf(user))
-		s.prefetcher.Prefetch(ctx, store.ExpandedRead(list), markers, preferences)
+	if s.prefetcher == nil {
+		return
 	}
+	inbox := store.ExpandedRead(list)
+	markers, preferences := store.RangeRead(markersOf(user)), store.RangeRead(preferencesOf(user))
+	// A new notification drops the whole list from the cache, but not the causes of the others.
+	if hasReadBefore := len(s.prefetcher.Missing(ctx, preferences)) == 0; hasReadBefore {
+		inbox.Expand.Rows = fewNew
+	}
+	s.prefetcher.Prefetch(ctx, inbox, markers, preferences)
 }
 
 // prefetchPosts fetches the posts of others that a first page shows. If any is missing, the actors share its step.
