@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,6 +20,7 @@ type scene struct {
 	t      *testing.T
 	others []*Tracker
 	tasks  sync.WaitGroup
+	delay  atomic.Int64 // of a call, beyond the usual, in nanoseconds
 
 	mu    sync.Mutex
 	asked []int
@@ -39,6 +41,7 @@ func withPeers(t *testing.T, n int, test func(*scene)) {
 		defer s.tasks.Wait()
 		time.Sleep(time.Minute)
 		test(s)
+		time.Sleep(2 * Horizon) // until the last round has ended
 	})
 }
 
@@ -56,7 +59,7 @@ func (s *scene) Ask(_ context.Context, peer p2p.NodeID, since int64) (Report, er
 	s.mu.Lock()
 	s.asked = append(s.asked, i)
 	s.mu.Unlock()
-	time.Sleep(oneWay)
+	time.Sleep(oneWay + time.Duration(s.delay.Load()))
 	defer time.Sleep(oneWay)
 	return s.others[i].Report(since), nil
 }
@@ -242,6 +245,51 @@ func (s *scene) publishBadly(peer int, rng *rand.Rand, end time.Time) {
 			s.tasks.Go(func() {
 				time.Sleep(delay)
 				s.Heard(nameOf(peer), u)
+			})
+		}
+	}
+}
+
+// Nobody has read lately, so nothing is known of a write that has taken longer than usual.
+func TestAWatermarkIsNotAssumedAboveTheSlowWriteOfANearPeer(t *testing.T) {
+	for name, read := range map[string]func(*scene){
+		"the peer answers slowly": func(s *scene) {
+			s.delay.Store(int64(2 * shortWait))
+			s.Await(s.t.Context(), Posts, time.Now(), false)
+		},
+		"the reader gives up": func(s *scene) {
+			ctx, cancel := context.WithTimeout(s.t.Context(), oneWay)
+			defer cancel()
+			s.Await(ctx, Posts, time.Now(), false)
+		},
+		"an item is dated in the future": func(s *scene) {
+			s.Await(s.t.Context(), Posts, time.Now().Add(time.Minute), false)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withPeers(t, 1, func(s *scene) {
+				item := time.Now()
+				defer s.others[0].Begin(Writing).End()
+				time.Sleep(3 * usualDelay)
+				read(s)
+				if mark := s.Current(Posts); mark.After(item) {
+					t.Errorf("the watermark is %s above an item that is being written", mark.Sub(item))
+				}
+			})
+		})
+	}
+}
+
+func TestTheFirstReaderAfterAPauseGetsACurrentWatermark(t *testing.T) {
+	for _, delay := range []time.Duration{0, 2 * shortWait} {
+		for _, ahead := range []time.Duration{0, time.Minute} {
+			withPeers(t, 1, func(s *scene) {
+				s.delay.Store(int64(delay))
+				began := time.Now()
+				mark := s.Await(s.t.Context(), Posts, began.Add(ahead), false)
+				if took := time.Since(began); mark.Before(began) || took > delay+2*time.Millisecond {
+					t.Errorf("after %s, the watermark is %s behind", took, began.Sub(mark))
+				}
 			})
 		}
 	}

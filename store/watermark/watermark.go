@@ -20,9 +20,9 @@ const (
 )
 
 const (
-	// A reader waits for at most shortWait, or for longWait if it requires an item.
+	// A reader waits for at most shortWait, or for longWait if it requires an item or no round is recent.
 	shortWait, longWait = 250 * time.Millisecond, 2 * time.Second
-	// usualDelay is how long each Depth is assumed to take while no round is recent.
+	// usualDelay is how long each Depth is assumed to take between far zones, while no round is recent.
 	usualDelay = time.Second
 	// recent is longer than a round takes when a node fails during it.
 	recent = 2 * time.Second
@@ -103,29 +103,40 @@ func (w *Watermarks) raise(d Depth, to time.Time) time.Time {
 }
 
 // Await tries to raise a watermark above the time of an item, and returns it. Unless the item is required, it
-// waits only while that is quick and the node is not busy.
+// waits only while the node is not busy, and briefly or for one round.
 func (w *Watermarks) Await(ctx context.Context, d Depth, item time.Time, required bool) time.Time {
-	patience := shortWait
+	began, patience := time.Now(), shortWait
 	if required {
 		patience = longWait
 	}
 	// IDs of the item's own millisecond can sort below it, so that must have passed.
 	mark := item.Truncate(time.Millisecond).Add(time.Millisecond)
-	r := w.want(d, mark, patience, required)
-	if r != nil {
-		sleep(ctx, patience, r.passed)
+	if now := w.now(); mark.Sub(now) >= patience { // it is out of reach, but the items below it are not
+		mark, patience, required = now.Truncate(time.Millisecond), shortWait, false
+	}
+	r := w.want(d, mark, required)
+	for waits := r != nil; waits; {
+		waits = sleep(ctx, patience, r.passed) && time.Since(began) < longWait && w.lacksRound(r)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.waiting, r)
-	if w.marks[d].Before(mark) && time.Since(w.lastRound) > recent {
+	if w.far && w.marks[d].Before(mark) && time.Since(w.lastRound) > recent {
 		return w.raise(d, w.now().Add(-time.Duration(d+1)*usualDelay))
 	}
 	return w.raise(d, time.Time{})
 }
 
+// lacksRound reports whether a reader is still waiting, and no round is recent. The watermark is then too old to use.
+func (w *Watermarks) lacksRound(r *reader) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	_, isWaiting := w.waiting[r]
+	return isWaiting && time.Since(w.lastRound) > recent
+}
+
 // want tells Run that a reader needs a watermark. It returns nil if the reader should not wait.
-func (w *Watermarks) want(d Depth, mark time.Time, patience time.Duration, required bool) *reader {
+func (w *Watermarks) want(d Depth, mark time.Time, required bool) *reader {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.raise(d, time.Time{}).Before(mark) {
@@ -133,7 +144,7 @@ func (w *Watermarks) want(d Depth, mark time.Time, patience time.Duration, requi
 	}
 	w.lastWanted = time.Now()
 	ahead := mark.Sub(w.now())
-	if ahead < patience && (required || w.alone && d == Posts || !w.far && w.budget.isQuiet()) {
+	if required || w.alone && d == Posts || !w.far && w.budget.isQuiet() {
 		r := &reader{depth: d, mark: mark, passed: make(chan struct{}), retry: time.Now().Add(ahead)}
 		w.waiting[r] = struct{}{}
 		signal(w.changed)
