@@ -49,6 +49,9 @@ type Request struct {
 	Attempt []byte
 	// Partial means that the caller prefers a page without its unreachable items to an error. It learns of them from Gaps.
 	Partial bool
+	// IsSessionOwn means that the session has only writes of the account that makes the request. A client's token may
+	// have those of any.
+	IsSessionOwn bool
 	// OnCommit, if not nil, is told of a write as soon as this node knows its dot, which may be before it has
 	// its copies. It may be told twice, and concurrently. It must not block.
 	OnCommit func(Seen)

@@ -86,6 +86,39 @@ func TestAnAppThatHasWrittenMissesNoNotificationBehindASlowWrite(t *testing.T) {
 	})
 }
 
+// signUpNeighbours returns two accounts in different slots of one partition.
+func signUpNeighbours(s *simcluster.Simulation) (_, _ *simcluster.Account) {
+	first := map[store.Partition]*simcluster.Account{}
+	for i := 0; ; i++ {
+		a := s.SignUp(0, fmt.Sprint("member", i))
+		slot := schema.User(a.ID).Slot
+		p := s.Nodes[0].Store().Ring().PartitionOf(slot)
+		if first[p] != nil && schema.User(first[p].ID).Slot != slot {
+			return first[p], a
+		}
+		first[p] = a
+	}
+}
+
+func TestAnAppThatHasWrittenMissesNoPostBehindASlowWrite(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		ada, bob := signUpNeighbours(s)
+		s.Expect(http.StatusOK, 0, ada, "POST", "/api/v1/accounts/"+bob.ID+"/follow", nil, nil)
+		home := func() int {
+			var page []any
+			ada.Seen = "" // Mastodon's apps send no session token
+			s.Expect(http.StatusOK, 0, ada, "GET", "/api/v1/timelines/home", nil, &page)
+			return len(page)
+		}
+		slow := s.Nodes[2].Store().Watermarks().Begin(watermark.Writing)
+		s.Post(1, bob, "hello")
+		s.Equal("0", home())
+		slow.End()
+		s.Equal("1", home())
+	})
+}
+
 func TestListsServeWhatASideOfASplitReaches(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {

@@ -121,6 +121,7 @@ func (x *Exchange) recallSession() {
 	if x.store.Writes && slices.ContainsFunc(homes, func(home p2p.NodeID) bool { return home != f.self }) {
 		x.store.OnCommit = x.shareEarly
 	}
+	x.store.IsSessionOwn = !x.store.HasSession()
 	own := f.sessions.of(x.account)
 	tokens := own[:]
 	if len(homes) > 0 && homes[0] != f.self {

@@ -39,6 +39,9 @@ func (p Polled) requires(r *store.Request, id string) bool {
 	if r.Consistency == store.Quorum || isMember && slot == own {
 		return true
 	}
+	if isMember && r.IsSessionOwn { // what the reader has written is in its slot
+		return false
+	}
 	inSession := p.PartitionOf != nil && len(r.Needs(p.PartitionOf(store.Slot(slot)))) > 0
 	return inSession && (p.MayBeTouched == nil || p.MayBeTouched(id))
 }
