@@ -29,7 +29,7 @@ func (d *derivation) alias(ctx context.Context, k store.Key, row crdt.Row) error
 			return err
 		}
 	}
-	if schema.IsSet(row, schema.FieldAtAuthor) {
+	if schema.IsUnindexed(k, row) {
 		return nil
 	}
 	if current != "" && len(row.Births) == 1 {

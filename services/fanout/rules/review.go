@@ -93,7 +93,7 @@ func (s *Set) withoutUnindexed(ctx context.Context, changed []store.Key) []store
 			return false
 		}
 		row, _ := s.cfg.Rows.Get(ctx, k) // after a failure, the comparison reads it again
-		return schema.IsSet(row, schema.FieldAtAuthor)
+		return schema.IsUnindexed(k, row)
 	})
 }
 
@@ -178,7 +178,7 @@ func (p pair) difference(source, reverse crdt.Row) (store.Mutation, bool) {
 	if p.source.Family == schema.FamilyPost && source.Exists() {
 		return store.Mutation{}, false // only its derivation knows where a post belongs
 	}
-	if p.source.Family == schema.FamilyAlias && schema.IsSet(source, schema.FieldAtAuthor) {
+	if schema.IsUnindexed(p.source, source) {
 		return store.Mutation{}, false
 	}
 	m := p.matchSource(source)

@@ -217,6 +217,11 @@ func aliasOfPost(author, uri, value string) store.Mutation {
 	return m
 }
 
+// IsUnindexed reports whether a row is a source that needs no reverse index row, so that a missing one means nothing.
+func IsUnindexed(k store.Key, row crdt.Row) bool {
+	return k.Family == FamilyAlias && IsSet(row, FieldAtAuthor)
+}
+
 // PostsOfAlias reads the Alias of a post's URI. The sides of a split may have written different things.
 // Then a deletion wins, or else the lowest id. The other ids are obsolete.
 func PostsOfAlias(row crdt.Row) (current string, obsolete []string) {

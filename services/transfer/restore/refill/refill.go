@@ -37,6 +37,14 @@ func partner(k store.Key) (_ store.Key, ok bool) {
 	return source, ok
 }
 
+// partnerOf is partner for a row that needs one.
+func partnerOf(e store.Entry) (_ store.Key, ok bool) {
+	if schema.IsUnindexed(e.Key, e.Row) {
+		return store.Key{}, false
+	}
+	return partner(e.Key)
+}
+
 // Select returns the rows to restore for some rows of the backup. It leaves out ended relations and roles, and
 // the links of deleted posts.
 func (l Loss) Select(ctx context.Context, saved []store.Entry) ([]store.Entry, error) {
@@ -77,7 +85,7 @@ func decidedBy(e store.Entry) (_ store.Key, ok bool) {
 	case slices.Contains(linkFamilies, e.Key.Family):
 		return schema.Post(schema.Last(e.Key)), true
 	}
-	return partner(e.Key)
+	return partnerOf(e)
 }
 
 // linkFamilies are those of rules.Links. Their keys end with the post that they list.
@@ -112,7 +120,7 @@ func (l Loss) read(ctx context.Context, keys []store.Key) (map[store.Key]crdt.Ro
 // Counterpart returns the row in another slot that a row belongs with: its partner, or the account that has a name.
 func Counterpart(e store.Entry) (_ store.Key, ok bool) {
 	if e.Key.Family != schema.FamilyName {
-		return partner(e.Key)
+		return partnerOf(e)
 	}
 	claim, _ := e.Row.First()
 	_, _, isSuccession := schema.Split(e.Key)
