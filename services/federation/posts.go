@@ -117,7 +117,7 @@ func (c remotePosts) storePost(ctx context.Context, o *activitypub.Object, how a
 	}
 	if how.created && c.derivesReaders(parent) {
 		answered := received{Target: parent.ID, Author: parent.Author}
-		r.With = []store.Mutation{answered.Put(schema.Received(author.ID, "reply to "+parent.ID))}
+		r.With = []store.Mutation{answered.Put(schema.Received(author.ID, "reply "+o.ID))}
 	}
 	p, err := c.receiveWithFiles(ctx, r)
 	if err != nil {

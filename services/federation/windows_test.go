@@ -194,6 +194,44 @@ func TestAServerHearsOfAChangeThatComesJustAfterItsReaction(t *testing.T) {
 	})
 }
 
+func TestAServerHearsOfAnEditBetweenTwoOfItsReactions(t *testing.T) {
+	simulateWindows(t, false, func(w windows) {
+		ada := w.member()
+		for _, kinds := range [][2]string{{"Like", "Announce"}, {"Create", "Create"}} {
+			fan, post := w.stranger(schema.User(ada.ID).Slot), w.Post(0, ada, "a grape")
+			w.held.Store(int32(w.leaderOf(fan)))
+			w.deliver(fan, reaction(fan, "Like", w.note(w.Post(0, ada, "a vine"))), 0) // the others queue behind it
+			time.Sleep(100 * time.Millisecond)
+			w.deliver(fan, reaction(fan, kinds[0], w.note(post)), 0)
+			w.Expect(http.StatusOK, 0, ada, "PATCH", "/v1/posts/"+post, textFields{"text": "a raisin"}, nil)
+			time.Sleep(1500 * time.Millisecond)
+			w.deliver(fan, reaction(fan, kinds[1], w.note(post)), 0)
+			w.Equal("0", w.count(schema.FamilyRemoteReader, post))
+			w.held.Store(0)
+			w.Settle()
+			w.idle()
+			w.Equal(fmt.Sprint(kinds, []string{"Update"}), kinds, slices.Compact(strings.Fields(w.got(fan.Server))))
+			reader := mustValue(w.Nodes[0].Store().Get(w.T.Context(), schema.RemoteReader(post, idOf(fan))))
+			w.Equal("1", len(reader.Births))
+		}
+	})
+}
+
+func TestAReaderIsListedOnceHoweverOftenItReacts(t *testing.T) {
+	simulateWindows(t, false, func(w windows) {
+		ada := w.member()
+		fan, post := w.stranger(), w.Post(0, ada, "a grape")
+		for _, kind := range slices.Concat(reactions, reactions) {
+			w.deliver(fan, reaction(fan, kind, w.note(post)), 0)
+			w.idle()
+		}
+		w.Counts(0, nil, post, social.PostCounts{Likes: 1, Reposts: 1, Replies: 2})
+		reader := mustValue(w.Nodes[0].Store().Get(w.T.Context(), schema.RemoteReader(post, idOf(fan))))
+		w.Equal("1", len(reader.Births))
+		w.wantGot("", fan.Server)
+	})
+}
+
 func TestAServerHearsThatAnAccountIsDeletedJustAfterItsLike(t *testing.T) {
 	simulateWindows(t, false, func(w windows) {
 		ada := w.member()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -24,14 +25,19 @@ func (d *derivation) listReader(ctx context.Context, user string, received crdt.
 		return nil
 	}
 	cause := schema.EncodeCause(schema.Cause{At: received.Time(), By: r.Author})
-	return d.add(ctx, store.Mutation{Key: schema.RemoteReader(r.Target, user), Op: store.Put, Value: cause})
+	// An earlier activity's value may not have been checked yet, so it stays until readerListed has done that.
+	return d.add(ctx, schema.AddBirth(schema.RemoteReader(r.Target, user), cause))
 }
 
 // newReader describes a row that listReader has lately written.
 type newReader struct {
 	post, author, account string
-	acted, listed         time.Time
+	listings              []listing
+	listed                time.Time // last
 }
+
+// listing has the time of an activity, and that at which its account was listed for it.
+type listing struct{ acted, listed time.Time }
 
 // newReaderIn returns false for any other row. A restored one may precede its post, which is then not deleted.
 func (d *derivation) newReaderIn(e store.Entry) (r newReader, ok bool, err error) {
@@ -43,14 +49,21 @@ func (d *derivation) newReaderIn(e store.Entry) (r newReader, ok bool, err error
 		return r, false, nil
 	}
 	r.post, r.account, _ = schema.Split(e.Key)
-	r.author, r.acted, r.listed = cause.By, cause.At.Time(), e.Row.Time().Time()
+	r.author, r.listed = cause.By, e.Row.Time().Time()
+	for _, birth := range e.Row.Births {
+		if cause, _ := schema.DecodeCause(crdt.Row{Births: []crdt.Birth{birth}}); cause.By != "" {
+			r.listings = append(r.listings, listing{cause.At.Time(), birth.Time.Time()})
+		}
+	}
 	restored, err := d.restoredAt(e.Key.Slot)
 	return r, err == nil && e.Row.Time() >= restored, err
 }
 
-// missed reports whether a change came after the reader's activity, but before its row.
+// missed reports whether a change came after one of the reader's activities, but before it was listed for that.
 func (r newReader) missed(change time.Time) bool {
-	return change.After(r.acted.Add(-readerSlack)) && change.Before(r.listed.Add(readerSlack))
+	return slices.ContainsFunc(r.listings, func(l listing) bool {
+		return change.After(l.acted.Add(-readerSlack)) && change.Before(l.listed.Add(readerSlack))
+	})
 }
 
 // readerListed sends a new reader what it has missed of a post that is not deleted, or only hidden by moderators.
@@ -74,7 +87,12 @@ func (d *derivation) readerListed(ctx context.Context, e store.Entry) error {
 	if slices.ContainsFunc(rows[2:], func(reach crdt.Row) bool { return r.missed(reach.Time().Time()) }) {
 		jobs = append(jobs, job{Actor: r.author, Kind: schema.SendProfile, To: []string{r.account}})
 	}
-	return d.addJobs(ctx, jobs)
+	if err := d.addJobs(ctx, jobs); err != nil || len(e.Row.Births) == 1 {
+		return err
+	}
+	last, _ := e.Row.Last()
+	checked := slices.DeleteFunc(dots(e.Row.Births), func(dot causal.Dot) bool { return dot == last.Dot })
+	return d.add(ctx, store.Mutation{Key: e.Key, Op: store.Remove, Ends: checked})
 }
 
 // readerRemoved is for a row that the clean-up after a deletion has found. If that is no older than the deletion, it may

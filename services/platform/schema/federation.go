@@ -103,8 +103,8 @@ func Amend(p social.Post, now time.Time, fields ...store.FieldValue) []store.Mut
 func SigningKey(user string) store.Key { return pair(FamilySigningKey, user, "rsa") }
 
 // RemoteReader is the key that records that a remote account was sent a member's post, or has
-// interacted with it. Its server is told of edits and of the deletion. If fan-out has written the row, its value is a
-// Cause with the time of the interaction and the post's author.
+// interacted with it. Its server is told of edits and of the deletion. If fan-out has written the row, each value is a
+// Cause with the time of an interaction and the post's author.
 func RemoteReader(post, user string) store.Key { return pair(FamilyRemoteReader, post, user) }
 
 // JobKind says what a FederationJob does.
