@@ -28,6 +28,7 @@ type audience struct {
 	readersOf   string             // a post
 	holdersOf   string             // a member, of whom they were sent anything
 	wants       func(account) bool // nil means all
+	mayLag      bool               // it may lack followers of the last second, so caches will do
 }
 
 // reach says which accounts an activity may be sent to. Whoever has got something must learn that it has ended.
@@ -83,8 +84,11 @@ func (c broadcaster) broadcast(ctx context.Context, to audience, topic string, d
 		return err
 	}
 	for some := range slices.Chunk(slices.Sorted(maps.Keys(found.named)), chunk) {
-		if err := c.recordReached(ctx, d.Actor, some); err != nil {
-			return err
+		// What is passed on to a member's own followers gives their servers nothing new of that member.
+		if d.Forwards == "" || len(to.followersOf) > 1 {
+			if err := c.recordReached(ctx, d.Actor, some); err != nil {
+				return err
+			}
 		}
 		writes := make([]store.Write, len(some))
 		for i, inbox := range some {
@@ -107,6 +111,9 @@ type inboxes struct {
 
 func (c broadcaster) inboxesOf(ctx context.Context, to audience, r reach) (*inboxes, error) {
 	ctx, in := consistency.Everyone(ctx), &inboxes{scope: c.scope, reach: r, wants: to.wants, named: map[string][]string{}}
+	if to.mayLag {
+		ctx = c.cached(ctx)
+	}
 	err := errors.Join(
 		in.addListed(ctx, schema.FamilyFollowing, to.followeesOf), in.addListed(ctx, schema.FamilyRemoteReader, to.readersOf), in.addHolders(ctx, to.holdersOf))
 	for _, user := range to.followersOf {

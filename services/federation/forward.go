@@ -81,6 +81,8 @@ func (in inbound) forward(ctx context.Context, p social.Post) error {
 	}
 	origin := in.actor.Origin.Domain
 	to := audience{followersOf: members, wants: func(a account) bool { return a.Origin.Domain != origin }}
+	// A newer follower was not sent the parent either. But all who may have got the reply must get its changes.
+	to.mayLag = in.activity.Is("Create")
 	d := schema.ActivityDelivery{Actor: members[0], Activity: in.activity.Original, Forwards: p.ID}
 	if err := in.broadcaster.broadcast(ctx, to, topic, d); err != nil {
 		return err
