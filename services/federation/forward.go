@@ -79,12 +79,16 @@ func (in inbound) forward(ctx context.Context, p social.Post) error {
 	if rows, err := in.rows.GetMany(ctx, []store.Key{done}); err != nil || rows[0].Exists() {
 		return err
 	}
-	origin := in.actor.Origin.Domain
-	to := audience{followersOf: members, wants: func(a account) bool { return a.Origin.Domain != origin }}
+	hasRecipients := false
+	to := audience{followersOf: members, wants: func(a account) bool {
+		isElsewhere := a.Origin.Domain != in.actor.Origin.Domain
+		hasRecipients = hasRecipients || isElsewhere
+		return isElsewhere
+	}}
 	// A newer follower was not sent the parent either. But all who may have got the reply must get its changes.
 	to.mayLag = in.activity.Is("Create")
 	d := schema.ActivityDelivery{Actor: members[0], Activity: in.activity.Original, Forwards: p.ID}
-	if err := in.broadcaster.broadcast(ctx, to, topic, d); err != nil {
+	if err := in.broadcaster.broadcast(ctx, to, topic, d); err != nil || !hasRecipients {
 		return err
 	}
 	return in.write(ctx, store.Mutation{Key: done, Op: store.Put, Value: schema.Document(received{})})

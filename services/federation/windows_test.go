@@ -232,6 +232,16 @@ func TestAReaderIsListedOnceHoweverOftenItReacts(t *testing.T) {
 	})
 }
 
+func TestAReplyThatGoesToNoOtherServerNeedsNoSecondWrite(t *testing.T) {
+	simulateWindows(t, false, func(w windows) {
+		fan, post := w.stranger(), w.Post(0, w.member(), "a grape")
+		before := w.count(schema.FamilyReceived, idOf(fan))
+		w.deliver(fan, reaction(fan, "Create", w.note(post)), 0)
+		w.idle()
+		w.Equal("1", w.count(schema.FamilyReceived, idOf(fan))-before) // the row that lists it as a reader
+	})
+}
+
 func TestAServerHearsThatAnAccountIsDeletedJustAfterItsLike(t *testing.T) {
 	simulateWindows(t, false, func(w windows) {
 		ada := w.member()
