@@ -250,6 +250,8 @@ type oneNode struct {
 }
 
 func (oneNode) Steady() bool                                          { return true }
+func (oneNode) InUse() bool                                           { return false }
+func (oneNode) Pace(context.Context, time.Duration)                   {}
 func (oneNode) Cluster() string                                       { return "one" }
 func (oneNode) Partitions() int                                       { return servicetest.Partitions }
 func (oneNode) Hosts(store.Partition) []string                        { return []string{""} }
