@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
 )
@@ -89,6 +90,44 @@ func TestARelatedRowThatChangesDuringTheFillIsNotCached(t *testing.T) {
 		p.expectAt(brief(), named(detail, "a"), miss)
 	})
 }
+
+// The change itself never arrives, so nothing would replace the row.
+func TestARelatedRowThatChangesUnseenDuringTheFillIsNotCached(t *testing.T) {
+	changed := named(detail, "a")
+	for name, happens := range map[string]func(*pair){
+		"the change is only announced": func(p *pair) {
+			p.publisher.Append(&Record{store.Event{Rows: []store.Entry{{Key: changed}}}, []bool{true}})
+		},
+		"the source stops serving for a while": func(p *pair) {
+			p.behind.Store(true)
+			p.put(changed, "changed")
+			p.behind.Store(false)
+		},
+		"the source restarts": func(p *pair) {
+			restarted, err := NewPublisher("owner", p, idle{}, p.publisher.spawn)
+			if err != nil {
+				p.t.Fatal(err)
+			}
+			p.publisher = restarted
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withItems(t, []string{"a"}, func(p *pair) {
+				p.replying = func() {
+					happens(p)
+					p.subscriber.Subscribed(writing(), key.Slot) // the renewal overtakes the reply
+				}
+				p.fill(store.RowRead(named(item, "a")))
+				p.expectAt(brief(), changed, miss)
+			})
+		})
+	}
+}
+
+// idle is gossip for a Publisher that publishes nothing.
+type idle struct{ p2p.Broadcaster }
+
+func (idle) Join(string, func(p2p.NodeID, []byte)) (p2p.Topic, error) { return nil, nil }
 
 func TestRelatedRowsOfOtherSlotsAreNotSent(t *testing.T) {
 	withItems(t, []string{"a"}, func(p *pair) {
