@@ -52,7 +52,7 @@ func (c verifier) within(s *scope) verifier {
 // "". An account is stored only once its signature is valid.
 func (c verifier) signer(ctx context.Context, s activitypub.Signature, likely string) (a account, err error) {
 	if activitypub.SameOrigin(likely, s.KeyID) && c.cfg.Steady() {
-		// Suspensions and deletions wait for the caches, so they need no renewal although the request writes.
+		// New keys, suspensions and deletions wait for the caches, so those need no renewal before this write.
 		leased := store.WithSession(ctx, &store.Request{Brief: true})
 		if a, err := c.storedAt(leased, likely); err == nil && s.Verify(a.Keys[s.KeyID]) {
 			return a, nil

@@ -29,6 +29,20 @@ type windows struct {
 	noMaster
 	held  *atomic.Int32 // that node, or 0, which sends none
 	hosts *int
+	deaf  *atomic.Bool // no node receives gossip
+}
+
+type deafBroadcaster struct {
+	p2p.Broadcaster
+	isDeaf *atomic.Bool
+}
+
+func (b deafBroadcaster) Join(topic string, receive func(p2p.NodeID, []byte)) (p2p.Topic, error) {
+	return b.Broadcaster.Join(topic, func(from p2p.NodeID, message []byte) {
+		if !b.isDeaf.Load() {
+			receive(from, message)
+		}
+	})
 }
 
 type holdingTransport struct {
@@ -51,13 +65,14 @@ func simulateWindows(t *testing.T, holdUpgrade bool, test func(windows)) {
 	t.Parallel()
 	fediverse.Key()
 	synctest.Test(t, func(t *testing.T) {
-		w := windows{noMaster{sharded.open(t), new(fediverse.Network)}, new(atomic.Int32), new(int)}
+		w := windows{noMaster{sharded.open(t), new(fediverse.Network)}, new(atomic.Int32), new(int), new(atomic.Bool)}
 		var nodes int32
 		w.Configure = func(cfg *config.Config, deps *node.Deps) {
 			i := nodes
 			nodes++
 			cfg.PublicURL, deps.Servers = noMasterBase, w.web
 			deps.Transport = holdingTransport{deps.Transport, func() bool { return i > 0 && w.held.Load() == i }}
+			deps.Broadcaster = deafBroadcaster{deps.Broadcaster, w.deaf}
 			if holdUpgrade {
 				cfg.HoldUpgrade, deps.Version = true, schema.PreviousVersion
 			}
@@ -308,5 +323,22 @@ func TestUntilTheUpgradeIsFinalizedAnActivityHasTheRowsOfThePreviousRelease(t *t
 		w.deliver(zoe, zoe.Activity("Create", missing), 0)
 		w.idle()
 		w.Counts(0, nil, w.postsOf(0, zoe)[0].ID, social.PostCounts{Replies: 1})
+	})
+}
+
+func TestNoNodeAcceptsAReplacedKeyFromItsCache(t *testing.T) {
+	simulateWindows(t, false, func(w windows) {
+		old := w.stranger()
+		for i := range w.Nodes {
+			w.deliver(old, old.Activity("Create", old.Note("with the first key")), i)
+		}
+		w.deaf.Store(true)
+		next := withNewKey(old)
+		w.deliver(next, next.Activity("Create", next.Note("with the second key")), w.leaderOf(old))
+		for i, n := range w.Nodes {
+			w.web.Serve(noMasterDomain, n.Handler())
+			status, _ := old.Send(w.T.Context(), noMasterBase+"/ap/inbox", old.Activity("Create", old.Note("stolen")))
+			w.Equal(fmt.Sprint(i, http.StatusUnauthorized), i, status)
+		}
 	})
 }

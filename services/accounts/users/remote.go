@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -97,7 +98,11 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 	if oldAddress != address {
 		ms = append(ms, store.Mutation{Key: alias, Op: store.Put}, store.Mutation{Key: schema.Alias(u.ID, oldAddress), Op: store.Remove})
 	}
-	_, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(ms, pictureChanges(old, u, pictures)...)})
+	w := store.Write{Serial: true, Mutations: append(ms, pictureChanges(old, u, pictures)...)}
+	if replacesKey := err == nil && !maps.Equal(a.Keys, was.Keys); replacesKey {
+		w.Wait = store.WaitAll // signatures are checked with cached keys
+	}
+	_, err = s.rows.Write(ctx, w)
 	if err != nil && !errors.Is(err, store.ErrExists) && !errors.Is(err, store.ErrDurability) { // another request may have created it
 		return u, a, fmt.Errorf("write user %s: %w", u.ID, err)
 	}
