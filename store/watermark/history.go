@@ -1,10 +1,6 @@
 package watermark
 
-import (
-	"bytes"
-	"encoding/binary"
-	"slices"
-)
+import "slices"
 
 // history is what is known of one node's work, in Unix microseconds. The zero value knows nothing.
 type history struct {
@@ -31,11 +27,8 @@ func (h *history) add(r Report, since int64) {
 		if unfinished.began < since {
 			all = append(all, unfinished)
 		}
-		for spans := bytes.NewReader(r.Spans[stage]); spans.Len() > 0; {
-			began, _ := binary.ReadVarint(spans) // a wrong one delays items by at most the Horizon
-			if ended, err := binary.ReadVarint(spans); err == nil {
-				all = append(all, interval{r.At - began, r.At - ended})
-			}
+		for s := range spansIn(r.Spans[stage]) {
+			all = append(all, interval{r.At - s.began, r.At - s.ended})
 		}
 		h.spans[stage] = all
 	}

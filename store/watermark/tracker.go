@@ -4,7 +4,9 @@
 package watermark
 
 import (
+	"bytes"
 	"encoding/binary"
+	"iter"
 	"sync"
 	"time"
 )
@@ -124,6 +126,25 @@ type Report struct {
 	Spans [stages][]byte
 }
 
+// ago is a Span in a Report.
+type ago struct{ began, ended int64 }
+
+func (s ago) append(b []byte) []byte {
+	return binary.AppendVarint(binary.AppendVarint(b, s.began), s.ended)
+}
+
+// spansIn decodes the Spans of one stage. A wrong one delays items by at most the Horizon.
+func spansIn(b []byte) iter.Seq[ago] {
+	return func(yield func(ago) bool) {
+		for numbers := bytes.NewReader(b); numbers.Len() > 0; {
+			began, _ := binary.ReadVarint(numbers)
+			if ended, err := binary.ReadVarint(numbers); err == nil && !yield(ago{began, ended}) {
+				return
+			}
+		}
+	}
+}
+
 // Report returns the work that had not ended at a time, in Unix microseconds.
 func (t *Tracker) Report(since int64) Report {
 	t.mu.Lock()
@@ -142,28 +163,9 @@ func (t *Tracker) report(at int64, now time.Duration, since int64) Report {
 				ended = -1
 			}
 			if ended < outlasts && began <= Horizon.Microseconds() {
-				r.Spans[stage], outlasts = binary.AppendVarint(binary.AppendVarint(r.Spans[stage], began), ended), ended
+				r.Spans[stage], outlasts = ago{began, ended}.append(r.Spans[stage]), ended
 			}
 		}
 	}
 	return r
-}
-
-// Update is a Report that a node sends unasked. It continues the previous one.
-type Update struct {
-	_      struct{} `cbor:",toarray"`
-	Report Report
-	Since  int64 // as for Tracker.Report
-	// Next is how much later a busy node sends its next Update, if it has changes by then. It is 0 for other nodes.
-	Next time.Duration
-}
-
-// Update returns the work that had not ended at the last call.
-func (t *Tracker) Update() Update {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	at, now := t.now().UnixMicro(), time.Since(t.started)
-	since := at - (now - t.updated).Microseconds() - 2 // all three times are rounded
-	t.updated = now
-	return Update{Report: t.report(at, now, since), Since: since}
 }

@@ -46,7 +46,7 @@ func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 	for _, most := range []Traffic{
 		{Nodes: 3, Messages: 1.5, Bytes: 170, RoundTrips: 0.4},
 		{Nodes: 12, Messages: 7.8, Bytes: 1600, RoundTrips: 1.35},
-		{Nodes: 48, Messages: 22, Bytes: 5000, RoundTrips: 35}, // each of so few readers often waits for its own post
+		{Nodes: 48, Messages: 15, Bytes: 5000, RoundTrips: 8}, // each of so few readers often waits for its own post
 	} {
 		t.Run(fmt.Sprint(most.Nodes, " nodes"), func(t *testing.T) {
 			if most.Nodes > 12 {
