@@ -54,8 +54,8 @@ func (c remotePosts) adoptLegacyReplies(ctx context.Context, parent social.Post,
 	return c.adopt(ctx, parent, schema.AwaitedByHash(parent.Author, parent.Origin.URI))
 }
 
-// markAndListReader is mark for a member's post before the upgrade is finalized. The activity is remembered last, so that
-// a repetition completes it.
+// markAndListReader is mark for a member's post before the upgrade is finalized. The activity is remembered last, so
+// that a repetition completes it.
 func (in inbound) markAndListReader(ctx context.Context, p social.Post) error {
 	if err := in.markWith(ctx, p, nil); err != nil {
 		return err

@@ -95,8 +95,8 @@ func (d *derivation) readerListed(ctx context.Context, e store.Entry) error {
 	return d.add(ctx, store.Mutation{Key: e.Key, Op: store.Remove, Ends: checked})
 }
 
-// readerRemoved is for a row that the clean-up after a deletion has found. If that is no older than the deletion, it may
-// have arrived after the deletion's jobs were addressed, and it is gone before its own change is processed.
+// readerRemoved is for a row that the clean-up after a deletion has found. If that is no older than the deletion, it
+// may have arrived after the deletion's jobs were addressed, and it is gone before its own change is processed.
 func (d *derivation) readerRemoved(ctx context.Context, e store.Entry) error {
 	r, ok, err := d.newReaderIn(e)
 	if !ok {
