@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"context"
+	"slices"
 
 	"grapevine/services/platform/schema"
 	"grapevine/store"
@@ -56,7 +57,7 @@ func (s *Service) prefetchLists(ctx context.Context, u *union, missing []listSca
 			reads[i].Expand.Rows = u.limit / len(missing)
 		}
 	}
-	s.prefetcher.Prefetch(ctx, append(reads, u.takePostReads()...)...)
+	s.prefetcher.Prefetch(ctx, slices.Concat(reads, u.takePostReads())...)
 }
 
 // likelyEnd returns an id at or beyond which the union probably ends, given that it has merged some of all lists.
