@@ -24,6 +24,7 @@ var choices = map[string]int{
 	"store.All":                   3,
 	"store.Everyone":              2,
 	"store.Quorum":                5,
+	"store.WaitAll":               1,
 	"store.WaitCopies":            3,
 }
 
