@@ -7,6 +7,7 @@ import (
 	"image"
 	"image/png"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -59,10 +60,22 @@ func withTwinCluster(t *testing.T, network *fediverse.Network, host string, test
 
 // ServeHTTP passes requests to the live nodes in turn.
 func (c *twinCluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	i := c.nextLive()
+	reply := httptest.NewRecorder()
+	c.Nodes[i].Handler().ServeHTTP(reply, r)
+	if c.dead[i].Load() { // its handler has outlived it, and may acknowledge what only its own disk has
+		w.WriteHeader(http.StatusBadGateway)
+		return
+	}
+	maps.Copy(w.Header(), reply.Header())
+	w.WriteHeader(reply.Code)
+	_, _ = reply.Body.WriteTo(w) // it is in memory
+}
+
+func (c *twinCluster) nextLive() int {
 	for {
 		if i := int(c.turn.Add(1)) % len(c.dead); !c.dead[i].Load() {
-			c.Nodes[i].Handler().ServeHTTP(w, r)
-			return
+			return i
 		}
 	}
 }
