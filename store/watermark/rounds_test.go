@@ -250,6 +250,32 @@ func (s *scene) publishBadly(peer int, rng *rand.Rand, end time.Time) {
 	}
 }
 
+// If it got the item earlier, an app would poll from there, and miss the older one.
+func TestAReaderWaitsForASlowWriteBelowTheItemThatItRequires(t *testing.T) {
+	withPeers(t, 1, func(s *scene) {
+		write, item := s.others[0].Begin(Writing), time.Now()
+		time.AfterFunc(8*time.Second, write.End)
+		if mark := s.Await(s.t.Context(), Posts, item, true); !mark.After(item) {
+			t.Errorf("the reader gave up after %s", time.Since(item))
+		}
+	})
+}
+
+func TestAReaderBehindAWriteThatNeverEndsHasTimeLeftForItsPage(t *testing.T) {
+	withPeers(t, 1, func(s *scene) {
+		s.others[0].Begin(Writing)
+		cursor := time.Now()
+		time.Sleep(time.Second)
+		s.others[0].Begin(Writing)
+		item := time.Now()
+		s.Await(s.t.Context(), Posts, cursor, true)
+		s.Await(s.t.Context(), Posts, item, true)
+		if took := time.Since(item).Truncate(time.Second); took != 9*time.Second {
+			t.Errorf("the reader waits for %s in all", took)
+		}
+	})
+}
+
 // Nobody has read lately, so nothing is known of a write that has taken longer than usual.
 func TestAWatermarkIsNotAssumedAboveTheSlowWriteOfANearPeer(t *testing.T) {
 	for name, read := range map[string]func(*scene){

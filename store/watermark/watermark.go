@@ -20,8 +20,11 @@ const (
 )
 
 const (
-	// A reader waits for at most shortWait, or for longWait if it requires an item or no round is recent.
+	// A reader that requires no item waits for at most shortWait, or for longWait if no round is recent.
 	shortWait, longWait = 250 * time.Millisecond, 2 * time.Second
+	// maxHeldBack is the age at which a reader gets an item that it requires. It is less than the Horizon, because a
+	// request has only ten seconds, and must still read its page.
+	maxHeldBack = Horizon - time.Second
 	// usualDelay is how long each Depth is assumed to take between far zones, while no round is recent.
 	usualDelay = time.Second
 	// recent is longer than a round takes when a node fails during it.
@@ -105,14 +108,18 @@ func (w *Watermarks) raise(d Depth, to time.Time) time.Time {
 // Await tries to raise a watermark above the time of an item, and returns it. Unless the item is required, it
 // waits only while the node is not busy, and briefly or for one round.
 func (w *Watermarks) Await(ctx context.Context, d Depth, item time.Time, required bool) time.Time {
-	began, patience := time.Now(), shortWait
+	began, reach := time.Now(), shortWait
 	if required {
-		patience = longWait
+		reach = longWait
 	}
 	// IDs of the item's own millisecond can sort below it, so that must have passed.
 	mark := item.Truncate(time.Millisecond).Add(time.Millisecond)
-	if now := w.now(); mark.Sub(now) >= patience { // it is out of reach, but the items below it are not
-		mark, patience, required = now.Truncate(time.Millisecond), shortWait, false
+	if now := w.now(); mark.Sub(now) >= reach { // it is out of reach, but the items below it are not
+		mark, required = now.Truncate(time.Millisecond), false
+	}
+	patience := shortWait
+	if age := max(w.now().Sub(mark), 0); required {
+		patience = max(maxHeldBack-age, shortWait)
 	}
 	r := w.want(d, mark, required)
 	for waits := r != nil; waits; {

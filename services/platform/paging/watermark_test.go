@@ -30,13 +30,13 @@ func TestAPageNeverHoldsBackTheReadersOwnItem(t *testing.T) {
 					var ids []string
 					add := func(slot uint16, n int) {
 						for range n {
+							marks.Begin(watermark.Writing) // it never ends
 							ids = append(ids, social.NewID(slot, time.Now()))
 							time.Sleep(time.Millisecond)
 						}
 					}
 					add(other, limit/2)
 					time.Sleep(time.Minute)
-					marks.Begin(watermark.Writing)
 					add(other, around)
 					add(own, 1)
 					mine := ids[len(ids)-1]
