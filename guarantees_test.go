@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -12,6 +13,17 @@ import (
 // checks names what checks each guarantee: an invariant of the simulation, or a test. A guarantee is a bold
 // beginning of a paragraph or list item in docs/guarantees.md, or a section without one.
 var checks = map[string]string{
+	"A confirmed write survives a crash and the loss of a disk": "acknowledged-kept",
+	"The community stays up when a node fails":                  "sides-keep-serving",
+	"Retrying is safe":                                         "posted-once",
+	"You see your own changes at once":                         "session-monotonic",
+	"Other people see them within a second":                    "caches-current",
+	"Simultaneous requests lose no change and exceed no limit": "TestConcurrentRequestsLoseNoChangeAndPassNoLimit",
+	"An app that polls or streams gets every new post":         "polling-misses-nothing streams-deliver",
+	"What is deleted stays deleted":                            "deleted-stays-deleted",
+	"After a failure, all copies become identical again":       "converged",
+	"You can add and remove nodes while the cluster serves":    "acknowledged-kept copies-restored",
+
 	"What can be lost":                                            "acknowledged-kept",
 	"What returns 503":                                            "TestMastodonListsWaitOnlyForAFreshFailure",
 	"Every side of a split serves lists":                          "sides-keep-serving",
@@ -22,7 +34,7 @@ var checks = map[string]string{
 	"Mastodon apps read their own writes":                         "session-monotonic",
 	"Concurrent requests take effect one after another":           "reads-validated TestConcurrentRequestsLoseNoChangeAndPassNoLimit",
 	"Other readers":                                               "caches-current",
-	"Counts are as current as rows":                               "indexes-match-rows",
+	"Counts are as current as lists":                              "indexes-match-rows",
 	"Deletions get around failed links":                           "deletions-spread",
 	"A node that was paused":                                      "TestAnOwnerThatWasPausedCatchesUpBeforeItServes",
 	"Derived data":                                                "consequences-follow",
@@ -57,7 +69,7 @@ func TestEveryGuaranteeHasACheck(t *testing.T) {
 	}
 	var guarantees []string
 	for _, section := range strings.Split(string(page), "\n## ")[1:] {
-		bold := regexp.MustCompile(`(?m)^(?:- )?\*\*(.+?)[.,:]?\*\*`).FindAllStringSubmatch(section, -1)
+		bold := regexp.MustCompile(`(?m)^(?:- |\d+\. )?\*\*(.+?)[.,:]?\*\*`).FindAllStringSubmatch(section, -1)
 		if title, _, _ := strings.Cut(section, "\n"); bold == nil {
 			guarantees = append(guarantees, title)
 		}
@@ -65,8 +77,10 @@ func TestEveryGuaranteeHasACheck(t *testing.T) {
 			guarantees = append(guarantees, m[1])
 		}
 	}
-	if len(guarantees) < len(checks) {
-		t.Errorf("checks has more than the page's guarantees: %q", guarantees)
+	for g := range checks {
+		if !slices.Contains(guarantees, g) {
+			t.Errorf("checks has %q, which is not on the page", g)
+		}
 	}
 	known := declaredChecks(t)
 	for _, g := range guarantees {
