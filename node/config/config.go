@@ -61,7 +61,7 @@ type Config struct {
 	SMTP             string `name:"smtp" placeholder:"URL" help:"SMTP server for email such as password resets: smtp://USER@HOST:587, which must support STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default email is written to the log, so anyone who can read the log can reset passwords."`
 	SMTPPasswordFile string `name:"smtp-password-file" placeholder:"FILE" help:"File with the password of the user in --smtp."`
 	MailFrom         string `name:"mail-from" placeholder:"ADDRESS" help:"Sender of email, such as 'Our Town <hello@example.org>'."`
-	MailTemplates    string `name:"mail-templates" placeholder:"DIR" help:"Directory with custom email templates: confirm.txt, reset.txt, moderated.txt or security.txt. Each is a Go template whose first line is the subject."`
+	MailTemplates    string `name:"mail-templates" placeholder:"DIR" help:"Directory with custom email templates: confirm.txt, reset.txt, moderated.txt, security.txt or staff.txt. Each is a Go template whose first line is the subject."`
 	PublicURL        string `name:"public-url" placeholder:"URL" help:"Public URL of the cluster, such as https://social.example.org, used for links in email and in the Mastodon API. Without it, emails contain only codes."`
 
 	BackupTo           string        `name:"backup-to" placeholder:"DIR" help:"Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. One of the nodes takes each backup. Bucket credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add ?endpoint=URL. Off by default."`

@@ -263,3 +263,16 @@ func TestEnumValuesAreCaseInsensitiveInEverySource(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHelpNamesEveryMailTemplate(t *testing.T) {
+	t.Parallel()
+	templates, err := os.ReadDir("../outbound/mail/templates")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, template := range templates {
+		if !strings.Contains(config.Annotated(), template.Name()) {
+			t.Errorf("the help of --mail-templates does not name %s", template.Name())
+		}
+	}
+}

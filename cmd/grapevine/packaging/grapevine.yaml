@@ -131,8 +131,8 @@
 # Sender of email, such as 'Our Town <hello@example.org>'.
 #mail-from: "ADDRESS"
 
-# Directory with custom email templates: confirm.txt, reset.txt, moderated.txt or
-# security.txt. Each is a Go template whose first line is the subject.
+# Directory with custom email templates: confirm.txt, reset.txt, moderated.txt, security.txt
+# or staff.txt. Each is a Go template whose first line is the subject.
 #mail-templates: "DIR"
 
 # Public URL of the cluster, such as https://social.example.org, used for links in email and
