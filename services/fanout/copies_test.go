@@ -214,7 +214,9 @@ func TestAnImportBringsBackTheValuesOfExactlyTheFamiliesThatDeclareIt(t *testing
 		for _, s := range done.Skipped {
 			skipped = append(skipped, s.Type)
 		}
-		if slices.Sort(skipped); !done.Complete || strings.Join(skipped, " ") != "email follower post received-follow-request received-friend-request recipients" {
+		const notImportable = "announcement-reaction appeal channel channel-message email follower post " +
+			"received-follow-request received-friend-request recipients"
+		if slices.Sort(skipped); !done.Complete || strings.Join(skipped, " ") != notImportable {
 			t.Errorf("the import reports %+v", done)
 		}
 	})

@@ -97,6 +97,7 @@ const (
 	revocable      = "they may have been revoked since"
 	maybeResolved  = "they may have been resolved since"
 	notifiesAgain  = "repeating them would notify the authors"
+	sendsAgain     = "subscribers would receive them again"
 	deletesAgain   = "it would delete the posts that come back"
 	redundant      = "they follow from other rows"
 	readMarker     = "they only mark what was read on this server"

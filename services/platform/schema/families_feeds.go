@@ -36,13 +36,14 @@ var (
 		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral})
 	FamilyPublished = family(Kind{Number: 49, Name: "messages in channels", Key: Parts{userID("user"), label("message")},
 		Origin: source, Lifetime: withAccount, Handler: leader,
-		Export: notExported(ofPrograms), Restore: notRestored("subscribers would receive them again"), Feed: notFed(temporary), Access: Neutral})
+		Export: notImported(sendsAgain), Restore: notRestored(sendsAgain), Feed: notFed(temporary), Access: Neutral})
 	_                    = field(Field{Number: FieldGone, Name: "removed"}, FamilyPublished)
 	FamilyChannelMessage = family(Kind{Number: 43, Name: "channel", Key: Parts{channelName("channel"), label("message")},
 		Origin: from(FamilyPublished), Lifetime: withAccount, Handler: leader, Stream: store.Announced})
 	FamilyChannel = family(Kind{Number: 95, Name: "private channels", Key: Parts{userID("user"), label("private")},
 		Origin: source, Lifetime: withChannel, Handler: leader, Sync: removals,
-		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Neutral})
+		Export:  notImported("a copy would have another name, and no members"),
+		Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Neutral})
 	FamilyChannelMember = family(Kind{Number: 96, Name: "members of channels", Key: Parts{userID("user"), label("private"), userID("member")},
 		Origin: source, Lifetime: withChannel, Handler: leader, Sync: everyChange, Private: true,
 		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants})

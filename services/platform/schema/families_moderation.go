@@ -10,7 +10,8 @@ import (
 var (
 	FamilyReport = family(Kind{Number: 80, Name: "report", Key: Parts{label("state"), label("report")},
 		Origin: source, Lifetime: withAccount, Handler: nobody, Sync: removals, Indexed: true, Essential: true,
-		Export: notExported(ofModerators), Restore: notRestored(maybeResolved), Feed: notFed(ofModerators), Access: Neutral})
+		Export:  notImported("only the words of their author are exported, and they concern this community"),
+		Restore: notRestored(maybeResolved), Feed: notFed(ofModerators), Access: Neutral})
 	FieldEvidence      = field(Field{Number: 1, Name: "evidence"}, FamilyReport) // maps the IDs of the post's media to those of their copies
 	FieldAssignee      = field(Field{Number: 62, Name: "assignee"}, FamilyReport)
 	FieldReportReason  = field(Field{Number: 63, Name: "reason"}, FamilyReport)
@@ -114,7 +115,7 @@ var (
 		Export: notExported(ofCommunity), Restore: Restore{Phase: PhaseActions}, Feed: notFed(noType), Access: Neutral})
 	FamilyReacted = family(Kind{Number: 222, Name: "reactions given", Key: Parts{userID("user"), label("announcement"), label("emoji")},
 		Origin: reverseOf(FamilyReaction), Lifetime: withAnnouncement, Handler: leader, Private: true,
-		Export: notExported("announcements stay with their community")})
+		Export: notImported("announcements stay with their community")})
 	FamilyAnnouncementRead = family(Kind{Number: 223, Name: "announcements read", Key: Parts{userID("user"), label("announcement")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
 		Export: notExported(readMarker), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(readMarker), Access: Neutral})

@@ -1,6 +1,7 @@
 // Package accountarchive exports an account to a file for its owner, and imports such a file. The file has
 // one JSON object per line: the profile, published and scheduled posts with their files, likes, bookmarks,
-// pins, votes, relations to other accounts, lists and settings.
+// pins, votes, relations to other accounts, lists and settings. It also has what the account wrote that an import
+// does not bring: messages in channels, reactions to announcements, reports and appeals.
 //
 // The first line identifies the file, and the last one counts its lines and names what it omits. An import can
 // be repeated, or interrupted and restarted: existing items are skipped. The package also imports
@@ -153,6 +154,12 @@ const (
 	typeList        = "list"
 	typeMember      = "list-member" // after its list
 	typeFilter      = "filter"
+	typeChannel     = "channel"
+	typeMessage     = "channel-message"
+	typeReaction    = "announcement-reaction"
+	typeReport      = "report"
+	typeAppeal      = "appeal"
+	typeSignUp      = "sign-up"
 	typeEnd         = "end"
 )
 
@@ -217,6 +224,11 @@ type (
 	voteLine struct {
 		Type string `json:"type"`
 		social.ArchivedVote
+	}
+	reactionLine struct {
+		Type         string `json:"type"`
+		Announcement string `json:"announcement"`
+		Emoji        string `json:"emoji"`
 	}
 	listLine struct {
 		Type string `json:"type"`

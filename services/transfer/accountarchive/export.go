@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // writer writes lines and counts them.
@@ -26,14 +28,18 @@ func (w *writer) line(v any) error {
 	return err
 }
 
-// Export writes the authenticated user's account to w. If ref does not name that account, it fails
-// before it writes anything.
+// Export writes the authenticated user's account to w. If ref does not name that account, or a
+// partition does not answer, it fails before it writes anything.
 func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, ref string) error {
 	u, err := s.own(ctx, who, ref)
 	if err != nil {
 		return err
 	}
 	words, err := s.Users.MutedWords(ctx, who, u.ID)
+	if err != nil {
+		return err
+	}
+	reports, err := s.findReports(ctx, u.ID)
 	if err != nil {
 		return err
 	}
@@ -53,11 +59,15 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 	}
 	for _, export := range []func(context.Context, *writer, social.Identity) error{
 		s.exportEmail, s.exportPosts, s.exportScheduled, s.exportMarks, s.exportVotes, s.exportPreferences, s.exportFeaturedTags,
-		s.exportRelations, s.exportDomains, s.exportLists, s.exportFilters, s.exportNotifications, s.findOmitted,
+		s.exportRelations, s.exportDomains, s.exportLists, s.exportFilters, s.exportNotifications,
+		s.exportChannels, s.exportMessages, s.exportReactions, s.findOmitted,
 	} {
 		if err := export(ctx, out, who); err != nil {
 			return err
 		}
+	}
+	if err := s.exportReports(ctx, out, u.ID, reports); err != nil {
+		return err
 	}
 	if err := out.line(endLine{typeEnd, out.lines, out.omitted}); err != nil {
 		return err
@@ -111,6 +121,13 @@ func (s *Service) exportVotes(ctx context.Context, out *writer, who social.Ident
 		page.Items, page.Next, err = s.Posts.ArchiveVotes(ctx, who.User, pageReq.Cursor, pageReq.Limit)
 		return page, err
 	}, func(v social.ArchivedVote) any { return voteLine{typeVote, v} })
+}
+
+func (s *Service) exportReactions(ctx context.Context, out *writer, who social.Identity) error {
+	return s.eachRow(ctx, schema.Of(schema.FamilyReacted, who.User, "", false, batch), func(e store.Entry) error {
+		reaction, _, _ := schema.Pair(e.Key)
+		return out.line(reactionLine{typeReaction, schema.First(reaction), schema.ReactionEmoji(reaction)})
+	})
 }
 
 // exportRelations writes the account's relations to others.
@@ -226,6 +243,25 @@ func eachPage[T any](ctx context.Context, list func(context.Context, social.Page
 		}
 		if pageReq.Cursor = page.Next; err != nil || pageReq.Cursor == "" {
 			return err
+		}
+	}
+}
+
+// eachRow visits all rows of a range, whose limit is the number to read at once.
+func (s *Service) eachRow(ctx context.Context, r store.Range, visit func(store.Entry) error) error {
+	for {
+		entries, err := s.Rows.Scan(ctx, r)
+		if err != nil {
+			return fmt.Errorf("list rows of the kind %q: %w", schema.KindOf(r.Family).Name, err)
+		}
+		for _, e := range entries {
+			if err := visit(e); err != nil {
+				return err
+			}
+			r.After = e.Key.Sort
+		}
+		if len(entries) < r.Limit {
+			return nil
 		}
 	}
 }

@@ -310,7 +310,8 @@ func (im *importer) importTyped(ctx context.Context, kind string, b []byte) erro
 		if queueLine(im, &im.pendingMembers, typeMember, b, func(l memberLine) member { return member{l.List, l.person} }) {
 			return im.flushMembers(ctx)
 		}
-	case typeFollower, typeApplicant, typeAsked:
+	case typeFollower, typeApplicant, typeAsked,
+		typeChannel, typeMessage, typeReaction, typeReport, typeAppeal, typeSignUp:
 		im.skip(kind, social.SkipNotImportable, "", im.line)
 	case typeEnd:
 		return importOne(ctx, im, kind, b, im.end)
