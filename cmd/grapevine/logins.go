@@ -17,7 +17,7 @@ type logInVerbs struct {
 
 // owner has the flag for an account's token.
 type owner struct {
-	AccountToken string `placeholder:"TOKEN" help:"A login token, from POST /v1/sessions. Prefer the environment variable, because other users of this machine can see flags."`
+	AccountToken string `group:"shared" placeholder:"TOKEN" help:"A login token, from POST /v1/sessions. Prefer the environment variable, because other users of this machine can see flags."`
 }
 
 // withToken returns a console whose requests are authenticated as the account.

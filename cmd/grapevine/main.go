@@ -49,7 +49,7 @@ type grammar struct {
 	Locate     locateVerb         `cmd:"" help:"Show which nodes store an account, a post or a name."`
 	Explain    explainVerb        `cmd:"" help:"Show what each node has stored for an account, a post or a follow, and why."`
 	JoinToken  joinTokenVerb      `cmd:"" help:"Print the command with which a new machine joins the cluster."`
-	Leave      leaveVerb          `cmd:"" help:"Remove a running node: move its data to the others, then stop it."`
+	Leave      leaveVerb          `cmd:"" help:"Move a running node's data to the others, then stop it."`
 	Forget     forgetVerb         `cmd:"" help:"Remove a node that will never come back, and restore its copies on the others."`
 	Repair     repairVerb         `cmd:"" help:"Compare a node's data with the other nodes now."`
 	Intended   confirmClusterVerb `cmd:"" name:"confirm-cluster" help:"Tell a node that its new cluster is not a mistake."`
@@ -60,7 +60,7 @@ type grammar struct {
 	Apps       applicationVerbs   `cmd:"" name:"applications" help:"List, create or revoke application keys."`
 	User       userVerbs          `cmd:"" help:"Moderate an account, set its role, or reset its password."`
 	Report     reportVerbs        `cmd:"" help:"List and resolve reports, or read the audit log."`
-	Community  communityVerbs     `cmd:"" help:"Decide who may sign up and which words and servers are kept out, and invite people."`
+	Community  communityVerbs     `cmd:"" help:"Set up the community: sign-ups, rules and other servers."`
 	Federation federationVerb     `cmd:"" help:"List the other servers, with their followers, backlog and errors."`
 	Trends     trendVerbs         `cmd:"" help:"Remove a post, link or hashtag from the trends, or put it back."`
 	Emoji      emojiVerbs         `cmd:"" help:"List, add or remove custom emoji."`
@@ -77,11 +77,11 @@ type grammar struct {
 	Export     exportVerb         `cmd:"" help:"Write accounts, posts, follows and likes to files for analysis."`
 	Insights   insightsVerb       `cmd:"" help:"Count sign-ups, active accounts and posts by day, week or month."`
 	Backup     backupVerbs        `cmd:"" help:"Back up the cluster to a file."`
-	Restore    restoreVerb        `cmd:"" help:"Restore a backup into an empty cluster, or one account into a running one."`
+	Restore    restoreVerb        `cmd:"" help:"Restore a cluster, or one account, from a backup."`
 	Overdue    overdueVerbs       `cmd:"" help:"Release or drop the work that came due before a restore."`
 	Replica    replicaVerb        `cmd:"" help:"Keep a SQL database in sync with the cluster."`
 	Contexts   contextVerbs       `cmd:"" name:"context" help:"Save clusters under short names, for --context."`
-	Config     configVerbs        `cmd:"" help:"Show the settings of a node, or store settings in the cluster."`
+	Config     configVerbs        `cmd:"" help:"Show a node's settings, or store settings in the cluster."`
 	Version    versionVerb        `cmd:"" help:"Print the version of this program and of its formats."`
 	Completion completionVerb     `cmd:"" help:"Print a completion script for your shell."`
 	Convert    convertVerb        `cmd:"" name:"convert-picture" hidden:"" help:"Convert an image for a node."`
@@ -146,19 +146,18 @@ func run(args []string, out, errs io.Writer, options ...client.Option) (code int
 		}
 	}()
 	g := newGrammar()
-	parser, err := kong.New(&g,
+	parser, err := kong.New(&g, append(helpOptions(),
 		kong.Name("grapevine"),
-		kong.Description("A masterless social backend. Every flag can also be set as an environment variable, such as GRAPEVINE_NODE for --node."),
+		kong.Description("A masterless social backend."),
 		kong.Writers(out, errs),
 		kong.Exit(func(code int) { panic(exit(code)) }),
 		kong.DefaultEnvars("GRAPEVINE"),
 		kong.PostBuild(foldEnums),
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
-	)
+	)...)
 	if err != nil {
 		panic(err) // the grammar is wrong
 	}
-	parsed, err := parser.Parse(args)
+	parsed, err := parser.Parse(withHelpFlag(args))
 	if err != nil {
 		return report(errs, usage{err})
 	}

@@ -16,9 +16,9 @@ import (
 // operator has the flags that supply the operator token or its source. It is embedded by verbs that
 // need or accept the token. For --data, see useDataDir.
 type operator struct {
-	Token      string `placeholder:"TOKEN" help:"The operator token, as printed by grapevine token. Prefer the environment variable, because other users of this machine can see flags."`
-	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret, from which the token is derived."`
-	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine. The command uses that node and its secret."`
+	Token      string `group:"shared" placeholder:"TOKEN" help:"The operator token, as printed by grapevine token. Prefer the environment variable, because other users of this machine can see flags."`
+	SecretFile string `group:"shared" placeholder:"FILE" help:"File with the cluster's secret, from which the token is derived."`
+	Data       string `group:"shared" placeholder:"DIR" help:"Data directory of a node on this machine. The command uses that node and its secret."`
 }
 
 // noSecret is the advice if the secret is not found.

@@ -127,7 +127,9 @@ func writeCommands(t *testing.T, page *markdown) {
 			}
 		}
 	}
-	page.paragraph("`grapevine COMMAND --help` adds details and examples. A command exits with 0 on success, 1 on failure and 2 on a usage error.\n" +
+	page.paragraph("`grapevine --help` groups the commands by task, and " +
+		"`grapevine COMMAND --help` adds details and examples.\n" +
+		"A command exits with 0 on success, 1 on failure and 2 on a usage error.\n" +
 		"[Operating](../operating.md#run-commands) says how it finds its node.")
 	page.table("Common flag", "Commands", "Meaning")
 	for i, f := range common {

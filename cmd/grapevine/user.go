@@ -42,7 +42,7 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 	case p.Status == http.StatusUnauthorized, p.Status == http.StatusForbidden:
 		return &hinted{err, "set GRAPEVINE_ACCOUNT_TOKEN to the token of an account with the required role; or unset it, and pass this cluster's secret with --secret-file"}
 	}
-	return &hinted{err, "check the names and ids: `grapevine --help` shows the commands that list them"}
+	return &hinted{err, "check the names and ids: `grapevine COMMAND --help` names subcommands that list them"}
 }
 
 // moderate performs an action, and prints its entry of the audit log.
