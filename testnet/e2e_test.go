@@ -67,8 +67,8 @@ func (l *lines) String() string {
 	return l.buf.String()
 }
 
-// up starts a testnet, waits until it is ready, and stops it when the test ends.
-func (c command) up() {
+// up starts a testnet, waits until it is ready, and stops it when the test ends. It returns its output so far.
+func (c command) up() string {
 	c.t.Helper()
 	out := &lines{new: make(chan struct{}, 1)}
 	cmd := exec.Command(c.self, "-data", c.data, "-bin", c.program)
@@ -98,6 +98,7 @@ func (c command) up() {
 			c.t.Fatalf("testnet did not come up:\n%s", out)
 		}
 	}
+	return out.String()
 }
 
 // mustRun runs a verb, which must succeed, and returns its output.
@@ -140,7 +141,9 @@ func TestTheTestnetConvergesThroughACrashAndAPartition(t *testing.T) {
 	testenv.RequireFull(t)
 	t.Parallel()
 	c := build(t)
-	c.up()
+	if got := c.up(); !strings.Contains(got, "sample_admin with the password") || !strings.Contains(got, "Try this") {
+		t.Errorf("the testnet lacks the admin's login or its suggestion:\n%s", got)
+	}
 	if got := c.mustRun("check"); !strings.Contains(got, "verdict: OK") {
 		t.Fatal("the verdict is missing")
 	}

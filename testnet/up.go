@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"grapevine/testnet/internal/cluster"
+	"grapevine/testnet/internal/load"
 	"grapevine/testnet/internal/sample"
+	"grapevine/testnet/internal/showcase"
 )
 
 // up runs a testnet until ctx ends.
@@ -87,11 +89,7 @@ func startTemporary(ctx context.Context, o *options, name string) (*cluster.Clus
 
 // serve loads the data, prints the nodes and how to use them, and waits until ctx ends.
 func serve(ctx context.Context, o *options, c *cluster.Cluster) error {
-	village, err := sample.Load()
-	if err != nil {
-		return err
-	}
-	if err := loadInto(ctx, o, c, village); err != nil {
+	if err := loadSample(ctx, o, c); err != nil {
 		return err
 	}
 	if err := loadPaths(ctx, o, c, o.loads); err != nil {
@@ -102,6 +100,42 @@ func serve(ctx context.Context, o *options, c *cluster.Cluster) error {
 	}
 	<-ctx.Done()
 	return nil
+}
+
+// showcaseMark returns the path of the file that says that a testnet has the showcase.
+func showcaseMark(c *cluster.Cluster) string { return filepath.Join(c.Dir(), "showcase") }
+
+// loadSample loads the village. Only a new testnet gets the showcase, so that a restart undoes none of the user's changes.
+func loadSample(ctx context.Context, o *options, c *cluster.Cluster) error {
+	village, err := sample.Load()
+	if err != nil {
+		return err
+	}
+	_, isOld, err := load.ReadJournal(c.Dir(), sample.Kind)
+	if err != nil {
+		return err
+	}
+	if err := loadInto(ctx, o, c, village); err != nil || isOld {
+		return err
+	}
+	done, _, err := load.ReadJournal(c.Dir(), sample.Kind)
+	if err != nil {
+		return err
+	}
+	s, err := c.State()
+	if err != nil {
+		return err
+	}
+	token, err := c.OperatorToken()
+	if err != nil {
+		return err
+	}
+	nodes := connect(s.RunningNodes())
+	defer nodes.Close()
+	if err := showcase.Add(ctx, nodes, token, village, done); err != nil {
+		return err
+	}
+	return os.WriteFile(showcaseMark(c), nil, 0o600)
 }
 
 // end stops the nodes and removes the run directory if it is temporary and -keep is not
@@ -132,7 +166,9 @@ func welcome(o *options, c *cluster.Cluster) error {
 	url := func(i int) string { return s.Nodes[i%len(s.Nodes)].URL() }
 	fmt.Fprintf(o.stdout, `
 Open %[3]s in a browser, or any of the others, and log in as
-%[1]s with the password %[2]s. With curl:
+%[1]s with the password %[2]s. All accounts and posts are sample data.
+%[9]s
+With curl:
 
   TOKEN=$(curl -s --json '{"username":"%[1]s","password":"%[2]s"}' %[3]s/v1/sessions | sed 's/.*"token":"\([^"]*\)".*/\1/')
   curl -s -H "Authorization: Bearer $TOKEN" '%[4]s/v1/timelines/home?limit=3'
@@ -147,12 +183,37 @@ Every node is also an S3-compatible object store. With an account's access key:
 To see the cluster in the console, open /cluster and enter the operator token:
 
   go run ./cmd/grapevine token --secret-file %[6]s/secret
-
-To break things, run this in a second terminal: go run ./testnet COMMAND%[7]s
-where COMMAND is kill 2, restart 2, partition '1,2|3', heal, check, status or load DIR.
+%[10]s
+To break or check more: go run ./testnet COMMAND%[7]s
+where COMMAND is partition '1,2|3', heal, check, status or load DIR.
 Data and logs are in %[6]s. Press Ctrl-C to stop.
-`, sample.Visitor, "testnet-"+sample.Kind+"-"+sample.Visitor, url(0), url(1), url(2), c.Dir(), dataHint(o), s.Nodes[0].S3)
+`, sample.Visitor, sample.Password(sample.Visitor), url(0), url(1), url(2), c.Dir(), dataHint(o), s.Nodes[0].S3,
+		adminHint(c), experiment(o, s.Nodes))
 	return nil
+}
+
+// adminHint returns the lines with the admin's login, if the testnet has one.
+func adminHint(c *cluster.Cluster) string {
+	if _, err := os.Stat(showcaseMark(c)); err != nil {
+		return ""
+	}
+	return fmt.Sprintf("To decide a report and open the admin's pages, log in as\n%s with the password %s.\n",
+		showcase.Admin, sample.Password(showcase.Admin))
+}
+
+// experiment returns the paragraph that suggests what to try first, if there is a node to spare.
+func experiment(o *options, nodes []cluster.Node) string {
+	if len(nodes) < 2 {
+		return ""
+	}
+	return fmt.Sprintf(`
+Try this, in a second terminal: lose a node while you post.
+
+  1. go run ./testnet kill 2%[1]s
+  2. Write a post at %[2]s. It works as before.
+  3. go run ./testnet restart 2%[1]s
+  4. Open %[3]s/@%[4]s. Node 2 has the post that it missed.
+`, dataHint(o), nodes[0].URL(), nodes[1].URL(), sample.Visitor)
 }
 
 // dataHint returns the flag that the other verbs need to find this testnet.

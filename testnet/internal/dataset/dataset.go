@@ -64,9 +64,10 @@ func (d *Dataset) Fingerprint() (string, error) {
 
 // Password returns the password of a user of the dataset. It contains the kind, so that a login
 // fails if the account belongs to another dataset.
-func (d *Dataset) Password(user int) string {
-	return "testnet-" + d.Kind + "-" + d.Users[user].Username
-}
+func (d *Dataset) Password(user int) string { return Password(d.Kind, d.Users[user].Username) }
+
+// Password is Dataset.Password for a kind of dataset and a username.
+func Password(kind, username string) string { return "testnet-" + kind + "-" + username }
 
 // formats are the file formats that Open knows.
 var formats = []struct {

@@ -15,9 +15,12 @@ import (
 // Kind is the Kind of the sample dataset.
 const Kind = "sample"
 
-// Visitor is the username of the account for manual experiments. Nobody follows it, and a
+// Visitor is the username of the account for manual experiments. No villager follows it, and a
 // check ignores what it does.
 const Visitor = "visitor"
+
+// Password returns the password of a sample account.
+func Password(username string) string { return dataset.Password(Kind, username) }
 
 //go:embed village.json
 var village []byte
