@@ -98,7 +98,11 @@ func (v *viewing) check(op *apiOperation, asked string, w *httptest.ResponseReco
 		if v.shows(n, v.viewer) || op.ID == "export-user" && v.repliedTo(n) {
 			continue
 		}
-		for _, trace := range []string{markOf(n.name), v.ids[n.name]} {
+		traces := []string{markOf(n.name), v.ids[n.name]}
+		if op.ID == "export-user" && v.viewer == blockedReporter && n.name == reportedAcrossBlock {
+			traces = traces[:1] // their report has the ID that they sent, but must not have the text
+		}
+		for _, trace := range traces {
 			if strings.Contains(said, trace) && !strings.Contains(asked, trace) {
 				v.report(op.ID, "%s %s tells of %s: %s", op.method, asked, n.name, said)
 			}

@@ -22,6 +22,9 @@ var people = []string{
 	"deleted",
 }
 
+// One account reports a post whose author blocks it.
+const blockedReporter, reportedAcrossBlock = "stranger", "eve-public"
+
 // banned is a suspended account. In each viewer's world, it never signed up.
 const banned = "banned"
 
@@ -389,7 +392,8 @@ func (w *world) postAndReact() {
 	w.on("stranger-to-public", "ada", "PUT", "/hidden", nil)
 	w.on("ada-public", "ada", "PUT", "/reply-policy", social.NewReplyPolicy{ReplyPolicy: social.ReplyFollowers})
 	w.does(among("ada"), "ada", "PUT", "/v1/auto-delete", social.AutoDelete{Days: 30})
-	w.does(among(), "stranger", "POST", "/v1/reports", map[string]string{"post": w.ids["eve-public"], "reason": "rude"})
+	w.does(among(blockedReporter), blockedReporter, "POST", "/v1/reports",
+		map[string]string{"post": w.ids[reportedAcrossBlock], "reason": "rude"})
 	w.on("ada-public", "ada", "PUT", "/pin", nil)
 	w.on("ada-followers", "ada", "PUT", "/pin", nil)
 	w.does(among("follower"), "follower", "PUT", "/v1/posts/"+w.ids["ada-public"]+"/bookmark", nil)
