@@ -105,7 +105,7 @@ func serve(ctx context.Context, o *options, c *cluster.Cluster) error {
 // showcaseMark returns the path of the file that says that a testnet has the showcase.
 func showcaseMark(c *cluster.Cluster) string { return filepath.Join(c.Dir(), "showcase") }
 
-// loadSample loads the village. Only a new testnet gets the showcase, so that a restart undoes none of the user's changes.
+// loadSample loads the village. Only a new testnet gets the showcase, so that a restart changes nothing.
 func loadSample(ctx context.Context, o *options, c *cluster.Cluster) error {
 	village, err := sample.Load()
 	if err != nil {

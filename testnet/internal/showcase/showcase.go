@@ -37,7 +37,9 @@ type script struct {
 const operator = "the operator"
 
 // Add adds the showcase to a cluster into which the village has just been loaded.
-func Add(ctx context.Context, nodes *loadgen.Nodes, operatorToken string, village *dataset.Dataset, done load.Done) error {
+func Add(
+	ctx context.Context, nodes *loadgen.Nodes, operatorToken string, village *dataset.Dataset, done load.Done,
+) error {
 	s := &script{nodes: nodes, accounts: map[string]load.Account{operator: {Token: operatorToken}}}
 	for i, u := range village.Users {
 		s.accounts[u.Username] = done.Users[i]
