@@ -41,6 +41,8 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 		return c.withAdvice(err)
 	case p.Status == http.StatusUnauthorized, p.Status == http.StatusForbidden:
 		return &hinted{err, "set GRAPEVINE_ACCOUNT_TOKEN to the token of an account with the required role; or unset it, and pass this cluster's secret with --secret-file"}
+	case p.Status != http.StatusNotFound:
+		return &hinted{err, "correct that, and run the command again; --help describes its arguments"}
 	}
 	return &hinted{err, "check the names and ids: `grapevine COMMAND --help` names subcommands that list them"}
 }
