@@ -19,7 +19,7 @@ import { Avatar, Person } from '../ui/user';
 import { asMember, pathOf, toggleLike, toggleRepost } from './actions';
 import { PostContent } from './content';
 import { PostMenu } from './post-menu';
-import { audienceNames, isShareable } from './summary';
+import { audienceNames, gist, isShareable } from './summary';
 
 interface ActProps {
   name: IconName;
@@ -117,6 +117,8 @@ export interface CardProps {
   isFocus?: boolean;
   /** Its parent is shown above it, so that it need not name that. */
   isInThread?: boolean;
+  /** Its parent, if that is shown elsewhere in the list. The card repeats how it begins. */
+  answers?: Entry;
   class?: string;
   /** Replaces the dialog for a reply. */
   onReply?: (post: Post) => unknown;
@@ -127,11 +129,12 @@ export interface CardProps {
 const interactive = 'a, button, summary, input, textarea, select, form, video, audio, .popup';
 
 /** Follows the post's changes, and is nothing once it is deleted. */
-export function PostCard({ entry, isFocus, isInThread, class: name, onReply = replyTo, children }: CardProps) {
+export function PostCard({ entry, isFocus, isInThread, answers, class: name, onReply = replyTo, children }: CardProps) {
   const post = entry.held.post.value;
   if (!post) return null;
   const author = userOf(post.author);
   const path = pathOf(post);
+  const parent = answers?.held.post.value;
   function open(event: MouseEvent) {
     const isControl = event.composedPath().some((node) => node instanceof Element && node.matches(interactive));
     if (!isFocus && !isControl && getSelection()?.isCollapsed) navigate(path);
@@ -164,6 +167,7 @@ export function PostCard({ entry, isFocus, isInThread, class: name, onReply = re
               {post.reply_to_author === post.author
                 ? t('Continues a thread')
                 : fill(t('Replying to {name}'), { name: <bdi>{nameOf(userOf(post.reply_to_author))}</bdi> })}
+              {parent && <q dir="auto">{gist(parent, answers.filtered).slice(0, 200)}</q>}
             </Note>
           )}
           {post.missing_parent && <Note icon="reply">{t('Replying to a post that is not available here')}</Note>}

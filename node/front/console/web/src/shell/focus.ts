@@ -7,7 +7,7 @@ import { onLeave, place } from '../core/router';
 const focused = new Recent<string>(100);
 
 function selectorOf(element: Element) {
-  const name = ['data-at', 'data-id', 'data-act', 'href', 'name', 'id'].find((each) => element.hasAttribute(each));
+  const name = ['data-id', 'data-act', 'href', 'name', 'id'].find((each) => element.hasAttribute(each));
   return name && `${element.localName}[${name}="${CSS.escape(element.getAttribute(name) ?? '')}"]`;
 }
 

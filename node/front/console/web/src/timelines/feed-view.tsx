@@ -9,13 +9,11 @@ import { claimScroll, onLeave, place } from '../core/router';
 import { onViewerChange, viewerID } from '../core/session';
 import { restore, save } from '../core/stored';
 import type { Post } from '../core/types';
-import { PostCard } from '../posts/card';
 import { Icon } from '../ui/icon';
 import { Empty, Failure, Loading, LoadMore, topEdge } from '../ui/page';
-import { withContext } from './context';
-import { type Block, Feed, type Position, type Source } from './feed';
+import type { Block } from './blocks';
+import { Feed, type Position, type Source } from './feed';
 import { ThreadView } from './thread-view';
-import { threadsOf } from './threads';
 
 const nearMargin = '1500px';
 const patience = 4000; // milliseconds, after which a stored copy stands in for a server that does not answer
@@ -25,14 +23,18 @@ const topZone = 80; // pixels: a reader who has scrolled less sees new posts at 
 const feeds = new Recent<Feed>(12);
 onViewerChange(() => feeds.clear());
 
-/** Returns the first entry in view. */
-function firstInView(list: Element | null): Position | undefined {
+/** Returns the posts in the window. */
+function postsInView(list: Element | null): Position[] {
   const edge = topEdge();
-  for (const card of list?.querySelectorAll<HTMLElement>('.block > *') ?? []) {
+  return [...(list?.querySelectorAll<HTMLElement>('.post[data-id]') ?? [])].flatMap((card) => {
     const { top, bottom } = card.getBoundingClientRect();
-    if (bottom > edge + 1) return { id: card.dataset.at ?? card.dataset.id ?? '', offset: top - edge };
-  }
-  return undefined;
+    return bottom > edge + 1 && top < innerHeight ? { id: card.dataset.id ?? '', offset: top - edge } : [];
+  });
+}
+
+function firstInView(feed: Feed, list: Element | null): Position | undefined {
+  const [first] = postsInView(list);
+  return first && { ...first, thread: feed.threadOf(first.id) };
 }
 
 const isInUse = (block: Element) =>
@@ -55,20 +57,20 @@ function BlockView({ feed, block, lastRead }: { feed: Feed; block: Block; lastRe
     near.observe(element);
     return () => near.disconnect();
   }, [feed, block]);
-  const entries = block.isNear.value ? block.entries.value : undefined;
+  const groups = block.groups.value;
+  // A block whose posts have all joined threads further up takes no room.
+  const isDrawn = groups.length === 0 || (block.isNear.value && block.entries);
   return (
-    <div ref={ref} class="block" style={entries ? undefined : { height: `${block.height}px` }}>
-      {threadsOf(withContext(entries ?? [])).map((posts) => {
-        const own = entries?.filter((e) => posts.includes(e)) ?? [];
-        const [newest] = own;
-        if (!newest || block.repeated.value.includes(newest.id)) return null;
-        const name = newest.id === lastRead ? 'last-read' : undefined;
-        return posts.length > 1 ? (
-          <ThreadView key={newest.id} posts={posts} own={own} class={name} />
-        ) : (
-          <PostCard key={newest.id} entry={newest} class={name} />
-        );
-      })}
+    <div ref={ref} class="block" style={isDrawn ? undefined : { height: `${block.height}px` }}>
+      {isDrawn &&
+        groups.map((group) => (
+          <ThreadView
+            key={group.thread.ids[0]}
+            group={group}
+            class={group.thread.ids.includes(lastRead ?? '') ? 'last-read' : undefined}
+            onUnfold={() => feed.unfold(group.thread)}
+          />
+        ))}
     </div>
   );
 }
@@ -127,10 +129,10 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
       later();
     }
     function note() {
-      const at = firstInView(list.current);
+      const at = firstInView(feed, list.current);
       if (!at || feed.target || reader !== viewerID.peek()) return;
       save(sessionStorage, name, scrollY < topZone ? undefined : JSON.stringify(at));
-      marker?.rest(at.id);
+      marker?.rest(at.thread?.at ?? at.id);
     }
     function later() {
       clearTimeout(timer);
@@ -144,6 +146,7 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
       });
     }
 
+    feed.inView = () => (scrollY < topZone && !feed.newer.peek() ? [] : postsInView(list.current));
     if (left) claimScroll();
     start().catch(() => undefined); // the next refresh tries again
     const late = setTimeout(() => feed.openCopy(left), patience);
@@ -153,6 +156,7 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
     addEventListener('visibilitychange', () => (document.hidden ? note() : follow()), { signal: ended.signal });
     const stop = onLeave(leave);
     return () => {
+      feed.inView = () => [];
       ended.abort();
       stop();
       clearTimeout(late);
@@ -184,20 +188,24 @@ function FeedView(props: FeedProps) {
   useEvent('post', (post) => post.channel === channel && feed.add(post));
   useEvent('posted', (post) => (has ? has(post) && feed.add(post) : feed.refresh()));
   useEvent('post.deleted', (gone) => (gone.channel === channel || !gone.channel.startsWith('concise:')) && feed.remove(gone.id));
-  useEvent('removed', () => queueMicrotask(() => feed.hideRepeats()));
-  useEvent('refresh', () => (feed.isCopy.peek() ? feed.open(scrollY < topZone ? undefined : firstInView(list.current)) : feed.refresh()));
+  useEvent('removed', () => queueMicrotask(() => feed.regroup()));
+  useEvent('refresh', () =>
+    feed.isCopy.peek() ? feed.open(scrollY < topZone ? undefined : firstInView(feed, list.current)) : feed.refresh(),
+  );
 
   useLayoutEffect(() => {
     const { target } = feed;
     if (!target) return;
     feed.target = undefined;
     if (target === 'top') return scrollTo(0, 0);
-    const id = CSS.escape(target.id);
-    const block = list.current?.children[blocks.peek()?.findIndex((b) => b.ids.includes(target.id)) ?? -1];
-    const card = block?.querySelector(`[data-at="${id}"], [data-id="${id}"]`) ?? block; // it may be deleted
+    // The post may be deleted, or its block not drawn.
+    const at = feed.threadOf(target.id)?.at ?? target.thread?.at ?? target.id;
+    const block = list.current?.children[blocks.peek()?.findIndex((b) => b.ids.includes(at)) ?? -1];
+    const card = list.current?.querySelector(`[data-id="${CSS.escape(target.id)}"]`) ?? block;
     if (!card) return;
     claimScroll();
-    scrollBy(0, card.getBoundingClientRect().top - topEdge() - (target.offset ?? 0));
+    const distance = card.getBoundingClientRect().top - topEdge() - (target.offset ?? 0);
+    if (Math.abs(distance) >= 0.5) scrollBy(0, distance); // any call would end the glide of a touch screen
   });
 
   useLayoutEffect(() => {
@@ -210,7 +218,7 @@ function FeedView(props: FeedProps) {
   }
 
   const count = waiting.value.length;
-  const isEmpty = !older.value && !newer.value && blocks.value?.every((b) => b.entries.value?.every((e) => !e.held.post.value));
+  const isEmpty = !older.value && !newer.value && blocks.value?.every((b) => b.groups.value.length === 0);
   return (
     <section aria-label={t('Posts')}>
       <div class="marker">
@@ -221,14 +229,7 @@ function FeedView(props: FeedProps) {
           </button>
         )}
       </div>
-      {newer.value && (
-        <LoadMore
-          key={newer.value}
-          label={t('Load newer posts')}
-          margin={600}
-          load={() => feed.loadNewer(() => firstInView(list.current))}
-        />
-      )}
+      {newer.value && <LoadMore key={newer.value} label={t('Load newer posts')} margin={600} load={() => feed.loadNewer()} />}
       {feed.isCopy.value && <p class="stored-copy dim">{t('These posts were saved for reading offline.')}</p>}
       <div ref={list} class="feed">
         {blocks.value?.map((block) => (

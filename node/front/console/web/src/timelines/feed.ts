@@ -1,14 +1,14 @@
 // A list of posts of any length. It is cut into blocks: those near the window are drawn, those further away
 // keep only their height, and those far away also give up their posts, to read them again when they return.
 
-import { batch, type Signal, signal } from '@preact/signals';
+import { batch, signal } from '@preact/signals';
 import { serverNow } from '../core/clock';
 import { Problem } from '../core/http';
 import type { Post } from '../core/types';
 import { expectPosts, holdPosts } from '../store/posts';
-import type { FeedEntry } from './context';
-import { linked, readContext, withContext } from './context';
-import { threadsOf } from './threads';
+import { type Block, cut, distribute, type Group, giveUp, insert, keepOnly, linksOf } from './blocks';
+import { contextOf, type FeedEntry, linked, readContext } from './context';
+import { arrange, shownOf, type Thread } from './threads';
 
 export interface Query {
   cursor?: string;
@@ -28,33 +28,16 @@ export interface Source {
   readCopy?(): Promise<Post[]>;
 }
 
-export interface Block {
-  readonly key: number;
-  ids: string[];
-  /** That of the page which brought it. */
-  readonly cursor?: string;
-  /** Undefined while it is far away. */
-  readonly entries: Signal<FeedEntry[] | undefined>;
-  readonly isNear: Signal<boolean>;
-  /** In pixels, when it was last drawn. */
-  height: number;
-  /** The IDs of the posts in each of its threads, with their context. */
-  threads: string[][];
-  /** The IDs, joined, of the threads that are not drawn, because all their posts are further up. */
-  readonly repeated: Signal<string>;
-  /** It was put above a reader, so it must take nothing away from below. */
-  readonly isInserted: boolean;
-}
-
-/** An entry, and its distance from the top of the window. */
+/** A post, and its distance from the top of the window. */
 export interface Position {
   id: string;
   offset?: number;
+  /** The one that it is in, as the reader saw it. */
+  thread?: Thread;
 }
 
 const limit = 20;
-const blockSize = 5;
-const usualHeight = 800; // pixels, of a block that has not been drawn yet
+const maxOpeningPages = 10;
 const keptBlocks = 30; // on each side of the reader
 const maxWaiting = 100;
 const maxBlocks = 500; // that new posts may pile up to
@@ -68,21 +51,9 @@ const timeOf = (id: string) => [...id.slice(0, 10)].reduce((time, c) => time * 3
 /** Returns the value of until that includes the post with an ID. */
 const justAfter = (id: string) => new Date(timeOf(id) + 1).toISOString();
 
-let blockCount = 0;
+const isID = (id = '') => /^[0-7][0-9A-Z]{25}$/.test(id);
 
-/** Keeps each thread in one block. Blocks with a cursor go below the reader, so they can wait to be drawn until they come near. */
-function cut(entries: FeedEntry[], cursor?: string, isInserted = false): Block[] {
-  const parts: FeedEntry[][] = [];
-  for (const thread of threadsOf([...entries, ...withContext(entries)])) {
-    if ((parts.at(-1)?.length ?? blockSize) >= blockSize) parts.push([]);
-    parts.at(-1)?.push(...thread);
-  }
-  return parts.map((part) => {
-    const some = entries.filter((e) => part.includes(e));
-    const view = { isNear: signal(!cursor), height: usualHeight, threads: [], repeated: signal(''), isInserted };
-    return { key: ++blockCount, ids: some.map((e) => e.id), cursor, entries: signal(some), ...view };
-  });
-}
+const isAmong = (entries: FeedEntry[], id: string) => [...entries, ...contextOf(entries)].some((e) => e.id === id);
 
 export class Feed {
   /** Undefined until the first page is there. */
@@ -98,6 +69,13 @@ export class Feed {
   /** Where the window must be after the next drawing. */
   target: Position | 'top' | undefined;
 
+  /** Returns the posts in the window, unless the reader is at the top and so follows what is new. The view sets it. */
+  inView: () => Position[] = () => [];
+
+  private threads: Thread[] = [];
+  /** Those that the reader has had in view since asking for the newest posts. */
+  private reading: Thread[] = [];
+  private readonly unfolded = new Set<string>();
   /** The cursor of what is newer than the last read of the top. */
   private head: string | undefined;
   /** Counts the calls of open. A response from before one belongs to another list. */
@@ -123,20 +101,39 @@ export class Feed {
 
   private all = () => this.blocks.peek() ?? [];
 
-  private show(blocks: Block[]) {
-    this.blocks.value = blocks;
-    this.hideRepeats();
+  private arranged(links: Block['links'][]) {
+    const posts = links.flatMap((each) => each.posts);
+    if (!this.source.isTimeline) return posts.map(({ id }) => ({ at: id, ids: [id], folded: 0 }));
+    const context = this.source.hasContext ? links.flatMap((each) => each.context) : undefined;
+    return arrange({ posts, context, reading: this.reading, unfolded: this.unfolded });
   }
 
-  hideRepeats() {
-    if (!this.source.hasContext) return;
-    const shown = new Set<string>();
-    for (const block of this.all()) {
-      const entries = block.entries.peek();
-      if (entries) block.threads = threadsOf(withContext(entries)).map((thread) => thread.map((e) => e.id));
-      block.repeated.value = block.threads.filter((ids) => ids.every((id) => shown.has(id))).join();
-      if (!block.isInserted) for (const id of block.threads.flat()) shown.add(id);
-    }
+  /** Groups the posts of blocks into threads, and shows them. What the reader has in view stays where it is. */
+  private show(blocks: Block[], inView = this.target ? [] : this.inView()) {
+    const read = new Set([...inView.map(({ id }) => id), ...this.reading.flatMap((thread) => thread.ids)]);
+    if (inView.length > 0) this.reading = this.threads.filter((thread) => thread.ids.some((id) => read.has(id)));
+    for (const block of blocks) if (block.entries) block.links = linksOf(block.entries);
+    this.threads = this.arranged(blocks.map((b) => b.links));
+    batch(() => {
+      const isChanged = distribute(this.threads, blocks);
+      if (!isChanged && blocks === this.blocks.peek()) return;
+      this.target ??= inView.find(({ id }) => this.threadOf(id));
+      this.blocks.value = [...blocks];
+    });
+  }
+
+  /** Groups the posts again, as after a deletion. */
+  regroup() {
+    const blocks = this.blocks.peek();
+    if (blocks) this.show(blocks);
+  }
+
+  threadOf = (id: string) => this.threads.find((thread) => thread.ids.includes(id));
+
+  unfold({ ids }: Thread) {
+    for (const id of ids.slice(1)) this.unfolded.add(id);
+    this.regroup();
+    for (const block of this.all()) if (block.isNear.peek()) this.restore(block);
   }
 
   private unseen(entries: FeedEntry[]) {
@@ -144,27 +141,58 @@ export class Feed {
     return entries.filter((e) => !known.has(e.id));
   }
 
+  /** Reads from the top or, if a position is further down, from there. It goes on until it has the position and its thread. */
+  private async readAround(position?: Position) {
+    const top = await this.read({});
+    if (!top || !position) return top && { ...top, isTop: true };
+    const place = position.thread?.at ?? position.id;
+    const newest = [place, ...(position.thread?.ids ?? [])].sort().at(-1) ?? place;
+    const endsAbove = (entries: FeedEntry[], id: string) => (entries.at(-1)?.id ?? '') > id;
+    // A thread that has grown reaches from the top down to its old posts.
+    const isFurther = top.next && endsAbove(top.entries, newest) && !(position.thread && isAmong(top.entries, newest));
+    const there = isFurther ? await this.read({ until: justAfter(newest) }) : top;
+    const first = there?.entries.length === 0 ? top : there;
+    if (!first) return undefined;
+    let { entries, next } = first;
+    const isShort = () => endsAbove(entries, place) || (endsAbove(entries, position.id) && !isAmong(entries, position.id));
+    for (let pages = 1; pages < maxOpeningPages && next && position.thread && isShort(); pages++) {
+      const page = await this.read({ cursor: next });
+      if (!page) return undefined;
+      [entries, next] = [[...entries, ...page.entries], page.next];
+    }
+    return { entries, next, prev: first.prev, isTop: first === top };
+  }
+
+  /** Shows entries in place of the whole list, with the window at a position. */
+  private replace(entries: FeedEntry[], position?: Position) {
+    this.reading = [];
+    // A marker has no thread. Its reader has seen the one that its post was the newest of.
+    const thread = position && (position.thread ?? this.arranged([linksOf(entries.filter((e) => e.id <= position.id))])[0]);
+    if (thread) this.reading = [thread];
+    this.show(cut(entries), []);
+    if (!position || !thread) return;
+    const own = position.offset !== undefined && this.threadOf(position.id) ? position.id : undefined;
+    const id = own ?? this.threads.find(({ at }) => at <= thread.at)?.ids[0];
+    this.target = id ? { id, offset: position.offset } : 'top';
+  }
+
   /** Reads the list from its top or, in a timeline, from a position. */
   async open(at?: Position) {
     this.opened++;
     this.hasHoles = false;
-    const position = this.source.isTimeline && /^[0-7][0-9A-Z]{25}$/.test(at?.id ?? '') ? at : undefined;
+    const position = this.source.isTimeline && isID(at?.id) ? at : undefined;
     try {
-      const top = await this.read({});
-      const isFurther = position && top?.next && (top.entries.at(-1)?.id ?? '') > position.id;
-      const there = isFurther ? await this.read({ until: justAfter(position.id) }) : top;
-      const page = there?.entries.length === 0 ? top : there;
+      const page = await this.readAround(position);
       if (!page) return;
       // A reader who has missed next to nothing starts at the top.
-      const index = position ? page.entries.findIndex((e) => e.id <= position.id) : -1;
-      const entry = page.entries[index];
-      const isAtTop = !entry || (page === top && index <= 2 && position?.offset === undefined);
-      this.target = position && (isAtTop ? 'top' : { ...position, id: entry.id });
+      const index = position ? page.entries.findIndex((e) => e.id <= (position.thread?.at ?? position.id)) : -1;
+      const isAtTop = index < 0 || (page.isTop && index <= 2 && position?.offset === undefined);
+      this.target = position && 'top';
       this.head = page.prev;
       batch(() => {
-        this.show(cut(page.entries));
+        this.replace(page.entries, isAtTop ? undefined : position);
         this.older.value = page.next;
-        this.newer.value = page === top ? undefined : page.prev;
+        this.newer.value = page.isTop ? undefined : page.prev;
         this.waiting.value = [];
         this.error.value = undefined;
         this.isCopy.value = false;
@@ -180,9 +208,8 @@ export class Feed {
     const posts = (!this.blocks.peek() && (await this.source.readCopy?.())) || [];
     const entries = await expectPosts(0)(posts);
     if (this.blocks.peek() || entries.length === 0) return;
-    this.target = entries.some((e) => e.id === at?.id) ? at : undefined;
     batch(() => {
-      this.show(cut(this.link(entries)));
+      this.replace(this.link(entries), entries.some((e) => e.id === at?.id) ? at : undefined);
       this.isCopy.value = true;
     });
   }
@@ -197,24 +224,34 @@ export class Feed {
     });
   }
 
-  /** Puts what waits, or else the next newer page, above the blocks. keep says where the window must stay. */
-  async loadNewer(keep: () => Position | undefined) {
+  /** Puts the next newer page above the blocks. */
+  async loadNewer() {
     const cursor = this.newer.peek();
     const page = cursor && (await this.read({ cursor }));
-    if (cursor !== this.newer.peek() || (page === undefined) !== (cursor === undefined)) return;
-    const entries = page ? this.unseen(page.entries) : this.waiting.peek().toSorted((a, b) => (a.id < b.id ? 1 : -1));
-    if (page) this.head = page.prev ?? this.head;
-    this.target = keep();
+    if (!page || cursor !== this.newer.peek()) return;
+    this.head = page.prev ?? this.head;
     batch(() => {
-      this.show([...cut(entries, undefined, Boolean(this.target)), ...this.all()]);
-      this.newer.value = page && page.entries.length > 0 ? page.prev : undefined;
+      this.show([...cut(this.unseen(page.entries)), ...this.all()]);
+      this.newer.value = page.entries.length > 0 ? page.prev : undefined;
+    });
+  }
+
+  /** Shows what waits, in the places that a page would give it: the stream can bring posts out of order. */
+  private showWaiting() {
+    const waiting = this.waiting.peek().toSorted((a, b) => (a.id < b.id ? 1 : -1));
+    const first = this.all().flatMap((b) => b.ids)[0] ?? '';
+    const isLate = (e: FeedEntry) => this.source.isTimeline && e.id < first;
+    batch(() => {
       this.waiting.value = [];
+      this.fill(waiting.filter(isLate));
+      this.reading = [];
+      this.show([...cut(waiting.filter((e) => !isLate(e))), ...this.all()], []);
     });
   }
 
   /** Shows the newest posts, for a reader who is at the top or wants to be. */
-  showNewest() {
-    if (!this.newer.peek() && this.all().length < maxBlocks) return this.loadNewer(() => undefined);
+  async showNewest() {
+    if (!this.newer.peek() && this.all().length < maxBlocks) return this.showWaiting();
     this.waiting.value = [];
     return this.open();
   }
@@ -240,24 +277,18 @@ export class Feed {
     // Posts that come during a request for context share the next one.
     this.arrived.push(...entries.filter((e) => !this.arrived.some(({ id }) => id === e.id)));
     this.arriving = this.arriving.then(async () => {
-      const known = [...this.all().flatMap((b) => b.entries.peek() ?? []), ...this.waiting.peek()];
+      const known = [...this.all().flatMap((b) => b.entries ?? []), ...this.waiting.peek()];
       const fresh = this.unseen(this.arrived.splice(0));
       if (!this.newer.peek()) this.offer(await readContext(fresh, known));
     });
     await this.arriving;
   }
 
-  private keepOnly(block: Block, isKept: (id: string) => boolean) {
-    if (block.ids.every(isKept)) return;
-    block.ids = block.ids.filter(isKept);
-    block.entries.value = block.entries.peek()?.filter((e) => isKept(e.id));
-  }
-
   /** Takes an entry out of this list alone. */
   remove(id: string) {
-    for (const block of this.all()) this.keepOnly(block, (each) => each !== id);
+    for (const block of this.all()) keepOnly(block, (each) => each !== id);
     this.waiting.value = this.waiting.peek().filter((e) => e.id !== id);
-    this.hideRepeats();
+    this.regroup();
   }
 
   /** Reads the page that starts with a block, or the top. It updates the blocks that this covers, and returns them. */
@@ -273,35 +304,46 @@ export class Feed {
     const isCovered = (id: string) =>
       !page.partial && known.has(id) && (isTimeline ? id >= oldest && isListed(id) : !from?.cursor && !page.next);
     const covered = this.all().filter((block) => block === from || block.ids.every((id) => found.has(id) || isCovered(id)));
-    for (const block of this.all()) this.keepOnly(block, (id) => found.has(id) || !isCovered(id));
+    for (const block of this.all()) keepOnly(block, (id) => found.has(id) || !isCovered(id));
     for (const block of covered) {
-      const had = block.entries.peek();
+      const had = block.entries;
       const now = block.ids.flatMap((id) => {
         const [fresh, old] = [found.get(id), had?.find((e) => e.id === id)];
         return fresh ? { context: old?.context, ...fresh } : (old ?? []);
       });
       const filters = (entries?: FeedEntry[]) =>
         JSON.stringify(entries?.map((e) => [e.filtered, e.context?.map((c) => [c.id, c.filtered])]));
-      if (filters(now) !== filters(had)) block.entries.value = now;
+      if (filters(now) !== filters(had)) block.entries = now;
     }
     if (isTimeline && this.hasHoles) this.fill(page.entries, page.next);
-    this.hideRepeats();
+    this.regroup();
     return { ...page, covered };
   }
 
-  /** Puts the entries that partial pages have left out in their places. Those above or below the blocks come by paging. */
-  private fill(entries: FeedEntry[], next: string | undefined) {
+  /** Puts late entries, or those that partial pages have left out, in their places. Those beyond the blocks come by paging. */
+  private fill(entries: FeedEntry[], next?: string) {
     for (const entry of this.unseen(entries)) {
       const block = this.all().findLast((b) => b.ids.some((id) => id > entry.id));
       const isLast = this.all().every((b) => b.ids.every((id) => id > entry.id));
       if (!block || (isLast && this.older.peek())) continue;
-      block.ids = [...block.ids, entry.id].sort().reverse();
-      block.entries.value = block.entries
-        .peek()
-        ?.concat(entry)
-        .sort((a, b) => (a.id < b.id ? 1 : -1));
+      insert(block, entry);
       if (isLast && entry === entries.at(-1)) this.older.value = next;
     }
+  }
+
+  /** Returns a block, and the others that its threads need for lack of context. */
+  private neededFor(block: Block) {
+    const isWhole = ({ thread, shown }: Group) => shown.length === shownOf(thread).length;
+    const ids = new Set(block.groups.peek().flatMap((group) => (isWhole(group) ? [] : shownOf(group.thread))));
+    return [block, ...this.all().filter((other) => other !== block && !other.entries && other.ids.some((id) => ids.has(id)))];
+  }
+
+  /** Reads again what a block that is near has given up. One read restores several blocks. */
+  private restore(block: Block) {
+    const run = async () => {
+      for (const needed of this.neededFor(block)) if (block.isNear.peek() && !needed.entries) await this.reread(needed);
+    };
+    this.rereading = this.rereading.then(run).catch(() => undefined); // the next refresh tries again
   }
 
   /** Notes that a block has come near the window or left it. */
@@ -310,11 +352,9 @@ export class Feed {
     if (!isNear) return;
     const at = this.all().indexOf(block);
     this.all().forEach((other, i) => {
-      if (Math.abs(i - at) > keptBlocks && !other.isNear.peek()) other.entries.value = undefined;
+      if (Math.abs(i - at) > keptBlocks && other.entries && !other.isNear.peek()) giveUp(other);
     });
-    // One read restores several blocks. If it fails, the next refresh tries again.
-    const restore = async () => block.isNear.peek() && !block.entries.peek() && this.reread(block);
-    if (!block.entries.peek()) this.rereading = this.rereading.then(restore, restore).catch(() => undefined);
+    this.restore(block);
   }
 
   /** Brings what is new, and what has changed near the window. */
@@ -334,8 +374,8 @@ export class Feed {
       }
     }
     const done = new Set(top.covered);
-    for (const block of this.all()) {
-      if (!block.isNear.peek() || done.has(block) || block.ids.length === 0) continue;
+    for (const block of this.all().flatMap((b) => (b.isNear.peek() ? this.neededFor(b) : []))) {
+      if (done.has(block) || block.ids.length === 0) continue;
       for (const covered of (await this.reread(block))?.covered ?? []) done.add(covered);
     }
   }

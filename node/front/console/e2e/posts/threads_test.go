@@ -1,0 +1,155 @@
+package posts_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"grapevine/testnet/browsertest"
+)
+
+func TestThreadsInTimelines(t *testing.T) {
+	t.Parallel()
+	browsertest.RunCases(t, browsertest.Cases{
+		"a line joins an answer only to what it answers":      answerToTheFirst,
+		"a thread that is written meanwhile appears once":     threadWrittenLive,
+		"a thread of several pages is whole and in order":     threadOfSeveralPages,
+		"the place in a thread survives its growth":           placeInAThread,
+		"a thread in view stays when its newest post is gone": threadLosesItsEnd,
+	})
+}
+
+// timelineText is the posts and the folds of a timeline. A "-" is a line between two, and a "|" is none.
+const timelineText = `[...document.querySelectorAll('.block .post, .block .unfold')].map(n =>
+	(n.querySelector('.text') ?? n).textContent + (n.matches('.joined, .unfold') ? '-' : '|')).join('')`
+
+func reads(p *browsertest.Tab, text string) {
+	p.T.Helper()
+	p.Until(fmt.Sprintf(`%s === %q`, timelineText, text))
+}
+
+// writeParts adds "part from" to "part to" below a post, or begins a thread. It returns the last one.
+func writeParts(a *browsertest.Account, below string, from, to int) string {
+	a.T.Helper()
+	for i := from; i <= to; i++ {
+		if below == "" {
+			below = a.Post(fmt.Sprint("part ", i))
+		} else {
+			below = a.Post(fmt.Sprint("part ", i), "reply_to", below)
+		}
+	}
+	return below
+}
+
+// wholeThread is the timelineText of an unfolded thread.
+func wholeThread(parts int) string {
+	texts := make([]string, parts)
+	for i := range texts {
+		texts[i] = fmt.Sprint("part ", i+1)
+	}
+	return strings.Join(texts, "-") + "|"
+}
+
+// awaitHome waits until a post is the newest of the account's Home.
+func awaitHome(p *browsertest.Tab, id string) {
+	p.T.Helper()
+	p.UntilRead("/v1/timelines/home", fmt.Sprintf(`r.items[0]?.id === %q`, id))
+}
+
+func answerToTheFirst(t *testing.T, s *browsertest.Fixture) {
+	ada, bob := s.Join(t, "proposer"), s.Join(t, "objector")
+	ada.Follow(bob)
+	p := s.Page(ada, "/home")
+	first := ada.Post("Ban dogs?")
+	ada.Post("Or put up a sign?", "reply_to", first)
+	answer := bob.Post("Terrible idea", "reply_to", first)
+	const want = "Ban dogs?-Terrible idea|Or put up a sign?|"
+	p.Refreshed(fmt.Sprintf(`%s === %q`, timelineText, want))
+	awaitHome(p, answer)
+	p.Reload()
+	reads(p, want)
+	p.Shows(".block > .post .note", "Ban dogs?")
+	p.CheckAtBothWidths("answer-to-the-first")
+
+	// What a warning covers is not quoted.
+	covered := ada.Post("the butler", "content_warning", "Spoiler")
+	ada.Post("He had a key", "reply_to", covered)
+	ada.Post("And a motive", "reply_to", covered)
+	p.Shows(".block > .post .note", "Spoiler")
+	p.Lacks("main", "butler")
+}
+
+func threadWrittenLive(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "serial")
+	a.Post("before")
+	p := s.Page(a, "/home")
+	reads(p, "before|")
+	last := writeParts(a, "", 1, 32)
+	const folded = "part 1-Show 29 more posts-part 31-part 32|before|"
+	reads(p, folded)
+	p.CheckAtBothWidths("folded-thread")
+	awaitHome(p, last)
+	p.Reload()
+	reads(p, folded)
+	p.Click(".unfold")
+	p.Run(`scrollTo(0, 0)`)
+	writeParts(a, last, 33, 36)
+	p.Until(fmt.Sprintf(`%s.startsWith(%q)`, timelineText, wholeThread(36)))
+}
+
+func threadOfSeveralPages(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "novelist")
+	a.Post("before")
+	last := writeParts(a, "", 1, 50)
+	p := s.Page(a, "/about")
+	awaitHome(p, last)
+	p.UntilRead("/v1/users/@novelist/posts", fmt.Sprintf(`r.items[0]?.id === %q`, last))
+	for _, path := range []string{"/home", "/@novelist/with_replies"} {
+		p.GoTo(path)
+		reads(p, "part 1-Show 47 more posts-part 49-part 50|before|")
+		p.Click(".unfold")
+		p.Until(fmt.Sprintf(`%s.startsWith(%q)`, timelineText, wholeThread(50)))
+	}
+}
+
+func placeInAThread(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "rambler")
+	postMany(a, 10)
+	last := writeParts(a, "", 1, 30)
+	p := s.Page(a, "/about")
+	awaitHome(p, last)
+	p.GoTo("/home")
+	p.Click(".unfold")
+	scrollTowards(p, "part 12", 1)
+
+	// It grows by a little, and then by more than a page.
+	for _, grown := range [][2]int{{31, 33}, {34, 60}} {
+		a.Post("something else")
+		last = writeParts(a, last, grown[0], grown[1])
+		awaitHome(p, last)
+		p.Visible(".marker button")
+		isAt(p, "part 12")
+		p.Reload()
+		isAt(p, "part 12")
+		p.Until(fmt.Sprintf(`%s.includes(%q)`, timelineText, wholeThread(grown[1])))
+		a.Post("the latest")
+	}
+}
+
+func threadLosesItsEnd(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "retractor")
+	second := writeParts(a, "", 1, 2)
+	postMany(a, 12)
+	third := writeParts(a, second, 3, 3)
+	var newest string
+	for range 4 {
+		newest = a.Post("newer")
+	}
+	p := s.Page(a, "/about")
+	awaitHome(p, newest)
+	p.GoTo("/home")
+	scrollTowards(p, "part 1", 1)
+	a.Call("DELETE", "/v1/posts/"+third, nil)
+	p.Until(fmt.Sprintf(`%s.includes(%q)`, timelineText, "newer|part 1-part 2|number 11"))
+	isAt(p, "part 1")
+}
