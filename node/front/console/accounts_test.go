@@ -18,6 +18,8 @@ func TestStayingLoggedIn(t *testing.T) {
 	browsertest.RunCases(t, browsertest.Cases{
 		"accounts keep their drafts, defaults and timelines apart, and are renewed": accountsStayApart,
 		"logging out keeps drafts, and ends the session once it can":                logsOutOffline,
+		"logging out says who stays logged in, and can end every session":           logsOutOfAll,
+		"the accounts that have stayed can be logged out from the login page":       logsOutTheRest,
 	})
 }
 
@@ -76,6 +78,51 @@ func accountsStayApart(t *testing.T, s *browsertest.Fixture) {
 	p.Keeps(false, home.ID)
 }
 
+// awaitStatus waits until the server answers a token with a status.
+func awaitStatus(p *browsertest.Tab, token string, status int) {
+	p.T.Helper()
+	p.Eventually(fmt.Sprintf(`const headers = { Authorization: 'Bearer %s' };
+		return (await fetch('/v1/sessions/current', { headers })).status === %d`, token, status))
+}
+
+func logsOutOfAll(t *testing.T, s *browsertest.Fixture) {
+	first, second := s.Join(t, "firstin"), s.Join(t, "secondin")
+	p := s.Page(first, "/home")
+	p.Fill("#post-text", "half a thought")
+	addAccount(p, second)
+	token := p.Evaluate(`localStorage.token`)
+	p.InAccountMenu("[data-act=log-out]")
+	p.Shows("#staying", "@firstin")
+	p.CheckAtBothWidths("log-out-of-all")
+	p.Click("dialog [name=all]")
+	p.Click("dialog [type=submit]")
+	p.Visible("#login")
+	awaitStatus(p, first.Token, http.StatusUnauthorized)
+	awaitStatus(p, token, http.StatusUnauthorized)
+	p.Keeps(false, first.Token, token)
+	p.Until(`!document.querySelector('.switch')`)
+	logInAs(p, first)
+	p.Has("#post-text", "half a thought")
+}
+
+func logsOutTheRest(t *testing.T, s *browsertest.Fixture) {
+	first, second := s.Join(t, "stayer"), s.Join(t, "goer")
+	p, x := s.Behind(first, "/home")
+	addAccount(p, second)
+	p.LogOut()
+	p.Shows("main", "can still open \u2066@stayer")
+	awaitStatus(p, first.Token, http.StatusOK)
+	p.Click("#leave-others")
+	p.Visible("dialog [type=submit]")
+	x.Cut()
+	p.Click("dialog [type=submit]")
+	p.Shows("#say", "will be ended")
+	p.Until(`!document.querySelector('.switch')`)
+	x.Mend()
+	awaitStatus(p, first.Token, http.StatusUnauthorized)
+	p.Keeps(false, first.Token, first.ID)
+}
+
 func logsOutOffline(t *testing.T, s *browsertest.Fixture) {
 	a := s.Join(t, "leaver")
 	p, x := s.Behind(a, "/home")
@@ -92,7 +139,7 @@ func logsOutOffline(t *testing.T, s *browsertest.Fixture) {
 	p.Click("dialog [type=submit]")
 	p.Shows("#say", "will be ended")
 	x.Mend()
-	p.Eventually(fmt.Sprintf(`return (await fetch('/v1/sessions/current', { headers: { Authorization: 'Bearer %s' } })).status === 401`, a.Token))
+	awaitStatus(p, a.Token, http.StatusUnauthorized)
 	p.Keeps(false, a.Token)
 	logInAs(p, a)
 	p.Has("#post-text", "for later")

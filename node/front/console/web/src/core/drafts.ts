@@ -15,9 +15,9 @@ export function draft<T extends object>(name: string, storage = sessionStorage) 
   };
 }
 
-/** Returns the names of the member's drafts in localStorage. */
-export const draftNames = () =>
-  Object.keys(localStorage).flatMap((key) => (key.startsWith(prefixOf()) ? key.slice(prefixOf().length) : []));
+/** Returns the names of an account's drafts in localStorage, by default the member's. */
+export const draftNames = (user?: string) =>
+  Object.keys(localStorage).flatMap((key) => (key.startsWith(prefixOf(user)) ? key.slice(prefixOf(user).length) : []));
 
 // Earlier releases keep the drafts of one account, which one of them names.
 const owner = restore<{ user: string }>(localStorage, 'draft owner')?.user;

@@ -90,6 +90,12 @@ export async function revoke(...tokens: string[]) {
   return true;
 }
 
+/** Leaves an account, and keeps its drafts. */
+export function leaveAccount(id: string) {
+  if (id === viewerID.peek()) endSession();
+  keepLogin({ id });
+}
+
 /** Leaves an account, and deletes all that the browser has kept for it. */
 export function forgetAccount(id = viewerID.peek()) {
   if (id === viewerID.peek()) endSession();

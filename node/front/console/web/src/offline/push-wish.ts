@@ -15,6 +15,12 @@ export const pushWish = storedJSON<PushWish>('push');
 /** A browser has one subscription, so the wishes of other accounts wait until those are in use. */
 const otherWishes = storedJSON<PushWish[]>('other-push');
 
+/** Turns push notifications off for some accounts. */
+export function dropWishes(users: string[]) {
+  if (users.includes(pushWish.peek()?.user ?? '')) pushWish.value = undefined;
+  otherWishes.value = otherWishes.peek()?.filter(({ user }) => !users.includes(user));
+}
+
 export function settleWishes() {
   const all = [...(otherWishes.peek() ?? []), pushWish.peek()].flatMap((wish) => (wish && isKept(wish.user) ? wish : []));
   const others = [...new Map(all.map((wish) => [wish.user, wish])).values()].filter(({ user }) => user !== viewerID.peek());

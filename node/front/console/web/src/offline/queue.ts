@@ -51,6 +51,8 @@ const all = signal<Waiting[]>([]);
 /** What the member has waiting, oldest first. */
 export const waiting = computed(() => all.value.filter((thread) => thread.user === viewerID.value));
 
+export const waitingOf = (users: string[]) => all.value.filter((thread) => users.includes(thread.user));
+
 export async function loadQueue() {
   all.value = (await get<Waiting[]>(name, store)) ?? [];
 }

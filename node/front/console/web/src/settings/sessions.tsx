@@ -4,7 +4,7 @@ import { api } from '../core/api';
 import { date, fill, t } from '../core/i18n';
 import { usePages } from '../core/load';
 import type { Schemas } from '../core/types';
-import { askToLogOut } from '../shell/accounts';
+import { askToLogOut } from '../shell/log-out';
 import { Button } from '../ui/button';
 import { PagedList } from '../ui/page';
 import { OtherAccess } from './access';

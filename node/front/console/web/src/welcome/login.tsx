@@ -5,8 +5,10 @@ import { inactive } from '../core/login';
 import { navigate, place } from '../core/router';
 import { viewerID } from '../core/session';
 import { OtherAccounts } from '../shell/accounts';
+import { askToLogOut, stayLoggedIn } from '../shell/log-out';
 import { Redirect } from '../shell/redirects';
 import { isShutOut } from '../store/community';
+import { Button } from '../ui/button';
 import { classes } from '../ui/classes';
 import { Hero, LanguageChooser, Rules } from './community';
 import { SignUpForm } from './forms';
@@ -42,8 +44,12 @@ function Door({ invite = '', wanted, isReturning }: { invite?: string; wanted?: 
       {inactive.value.length > 0 && (
         <section class="card">
           <h2>{t('Continue as')}</h2>
+          <p>{stayLoggedIn()}</p>
           <div class="row">
             <OtherAccounts />
+            <Button id="leave-others" onClick={() => askToLogOut()}>
+              {t('Log out of all accounts')}
+            </Button>
           </div>
         </section>
       )}
