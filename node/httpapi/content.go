@@ -42,6 +42,11 @@ func (a *api) contentRoutes() {
 	}
 	file("get-media-original", "original", "Download an image, video or audio file", &huma.Param{
 		Name: rendition.Param, In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean}, Description: "For an image that Mastodon would refuse, return a smaller still image that it accepts.",
+	}, &huma.Param{
+		Name: social.IconParam, In: "query", Schema: &huma.Schema{Type: huma.TypeString},
+		Description: "For the community's icon or logo, return a PNG that can be seen on light and dark pages: " +
+			"`heading` in its own proportions, `tab` as a square of 96 pixels, " +
+			"or `small` (192), `large` (512) and `maskable` (512) as opaque squares.",
 	})
 	file("get-media-preview", "preview", "Download the preview of an image or video")
 	file("get-media-video", "video", "Download an animated GIF as an MP4 video")
@@ -59,6 +64,9 @@ func (a *api) loadFile(x *exchange, name string) (err error) {
 	var c media.Content
 	if name == "video" {
 		c, err = a.Media.OpenVideo(ctx, id)
+	} else if form := x.r.URL.Query().Get(social.IconParam); name == "original" && form != "" {
+		c, err = a.Media.OpenIcon(ctx, id, social.IconForm(form))
+		id += "-" + form // for its ETag
 	} else if name == "original" && x.r.URL.Query().Get(rendition.Param) == "true" {
 		c, err = a.Media.OpenRendition(ctx, id)
 		id += "-" + rendition.Param // for its ETag

@@ -39,6 +39,9 @@ func (f fakeMedia) Update(ctx context.Context, who social.Identity, id string, c
 func (f fakeMedia) OpenVideo(ctx context.Context, id string) (media.Content, error) {
 	return f.Open(ctx, id, false)
 }
+func (f fakeMedia) OpenIcon(ctx context.Context, id string, _ social.IconForm) (media.Content, error) {
+	return f.Open(ctx, id, false)
+}
 func (f fakeMedia) OpenRendition(ctx context.Context, id string) (media.Content, error) {
 	return f.Open(ctx, id, false)
 }

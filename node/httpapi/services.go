@@ -153,6 +153,7 @@ type Media interface {
 	Open(ctx context.Context, id string, preview bool) (media.Content, error)
 	OpenVideo(ctx context.Context, id string) (media.Content, error)
 	OpenRendition(ctx context.Context, id string) (media.Content, error)
+	OpenIcon(ctx context.Context, id string, form social.IconForm) (media.Content, error)
 	Inspect(ctx context.Context, id string, preview bool) (media.Content, error)
 	// RemovePicture removes an image from the caller's profile. User is the current state of the
 	// account.

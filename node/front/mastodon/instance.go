@@ -2,6 +2,7 @@ package mastodon
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"net/mail"
 	"net/url"
@@ -238,8 +239,11 @@ func (f *Front) publishedBlocks(c *call) (any, error) {
 }
 
 func (c *call) icons(about community) []object {
-	if about.Icon == nil {
-		return []object{}
+	icons := []object{}
+	for _, form := range []social.IconForm{social.IconTab, social.IconSmall, social.IconLarge} {
+		if path := about.IconURL(form); path != "" {
+			icons = append(icons, object{"src": c.base + path, "size": fmt.Sprintf("%[1]dx%[1]d", form.Side())})
+		}
 	}
-	return []object{{"src": c.base + about.Icon.URL, "size": "512x512"}}
+	return icons
 }

@@ -23,11 +23,10 @@ func accentSheet(v *visit) error {
 	return nil
 }
 
-func imageOr(otherwise string, images ...*social.Media) string {
-	return cmp.Or(cmp.Or(images...), &social.Media{URL: otherwise}).URL
+// redirectToIcon serves the paths at which browsers look for an icon by themselves.
+func redirectToIcon(form social.IconForm) func(*visit) error {
+	return func(v *visit) error { return v.redirect(cmp.Or(v.community(communityWait).IconURL(form), iconPath)) }
 }
-
-func favicon(v *visit) error { return v.redirect(imageOr(iconPath, v.community(communityWait).Icon)) }
 
 const defaultLogo = "/console/icon.svg"
 
@@ -37,7 +36,11 @@ type appearance struct{ Logo, TabIcon, AppIcon, Sheet string }
 // Appearance is for the templates.
 func (p page) Appearance() appearance {
 	c := p.Community
-	a := appearance{Logo: imageOr(defaultLogo, c.Logo, c.Icon), TabIcon: imageOr(defaultLogo, c.Icon, c.Logo), AppIcon: imageOr(iconPath, c.Icon)}
+	a := appearance{
+		Logo:    cmp.Or(c.IconURL(social.IconHeading), defaultLogo),
+		TabIcon: cmp.Or(c.IconURL(social.IconTab), defaultLogo),
+		AppIcon: cmp.Or(c.IconURL(social.IconSmall), iconPath),
+	}
 	if colour, ok := strings.CutPrefix(c.Accent, "#"); ok {
 		a.Sheet = accentPrefix + colour + ".css"
 	}

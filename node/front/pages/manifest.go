@@ -3,7 +3,10 @@ package pages
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"net/http"
+
+	"grapevine/services/social"
 )
 
 // manifest lets browsers install the console as an app. encoding/json sorts the members, so the ETag
@@ -11,15 +14,14 @@ import (
 func manifest(v *visit) error {
 	type object = map[string]any
 	c := v.community(communityWait)
-	icons := []object{
-		{"src": iconPath, "sizes": "192x192", "type": "image/png"},
-		{"src": largeIconPath, "sizes": "512x512", "type": "image/png"},
-		// It is opaque, and its drawing is within the circle that every mask keeps.
-		{"src": largeIconPath, "sizes": "512x512", "type": "image/png", "purpose": "maskable"},
+	icon := func(form social.IconForm, otherwise string) object {
+		sizes := fmt.Sprintf("%[1]dx%[1]d", form.Side())
+		return object{"src": cmp.Or(c.IconURL(form), otherwise), "sizes": sizes, "type": "image/png"}
 	}
-	if c.Icon != nil {
-		icons = []object{{"src": c.Icon.URL, "sizes": "512x512", "type": "image/png"}}
-	}
+	// The default is opaque, and its drawing is within the circle that every mask keeps.
+	maskable := icon(social.IconMaskable, largeIconPath)
+	maskable["purpose"] = "maskable"
+	icons := []object{icon(social.IconSmall, iconPath), icon(social.IconLarge, largeIconPath), maskable}
 	shortcut := func(name, path string) object {
 		return object{"name": name, "url": path, "icons": icons[:1]}
 	}

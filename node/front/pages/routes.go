@@ -66,7 +66,8 @@ func routes() []route {
 		newRoute(privacyPath, everyone, documentPage(social.PrivacyPolicy, privacyPath)),
 		newRoute("/robots.txt", everyone, robots),
 		newRoute("/manifest.webmanifest", everyone, manifest),
-		newRoute("/favicon.ico", everyone, favicon),
+		newRoute("/favicon.ico", everyone, redirectToIcon(social.IconTab)),
+		newRoute("/apple-touch-icon.png", everyone, redirectToIcon(social.IconSmall)),
 		newRoute(accentPrefix+"{colour}.css", everyone, accentSheet),
 	}, staticRoutes(), redirectRoutes())
 }

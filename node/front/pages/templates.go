@@ -51,7 +51,7 @@ func (p page) Preview() image {
 	case picture != nil:
 		return image{cmp.Or(picture.PreviewURL, picture.URL), picture.Description, true}
 	}
-	return image{Path: imageOr(largeIconPath, p.Community.Icon)}
+	return image{Path: cmp.Or(p.Community.IconURL(social.IconLarge), largeIconPath)}
 }
 
 // templates has the templates of each kind of page, by the name of its file.

@@ -65,7 +65,8 @@ func (s *Purges) isPurged(names ...string) bool {
 
 // isPurgedCopy reports whether a file must not be in the cache.
 func (s *Purges) isPurgedCopy(name string, m schema.Medium) bool {
-	return s.isPurged(append(strings.Fields(m.Hashes), strings.TrimSuffix(name, renditionSuffix))...)
+	id, _, _ := strings.Cut(name, renditionSuffix)
+	return s.isPurged(append(strings.Fields(m.Hashes), id)...)
 }
 
 // isPurgedFile reports whether a file must not be served although it has a row.

@@ -2,7 +2,7 @@
 
 import { api } from '../core/api';
 import { t } from '../core/i18n';
-import { community, loadCommunity } from '../store/community';
+import { community, iconURL, loadCommunity } from '../store/community';
 import { Button } from '../ui/button';
 import { Editor, Input } from '../ui/form';
 import { ImageField } from '../ui/image-field';
@@ -15,8 +15,14 @@ export function Appearance() {
   return (
     <Section title={t('Appearance')}>
       <div class="card">
-        <ImageField label={t('Logo')} name="logo" url="/v1/community/logo" current={logo?.url} onChange={loadCommunity} />
-        <ImageField label={t('App icon')} name="app-icon" url="/v1/community/icon" current={icon?.url} onChange={loadCommunity} />
+        <ImageField label={t('Logo')} name="logo" url="/v1/community/logo" current={logo && iconURL('heading')} onChange={loadCommunity} />
+        <ImageField
+          label={t('App icon')}
+          name="app-icon"
+          url="/v1/community/icon"
+          current={icon && iconURL('small')}
+          onChange={loadCommunity}
+        />
       </div>
       <Editor class="card" id="colour" label={t('Accent colour')} onSubmit={(values) => setAccent(values.accent)}>
         <Input

@@ -3,7 +3,6 @@
 import { clear, set } from 'idb-keyval';
 import { language, t } from '../core/i18n';
 import { viewerID } from '../core/session';
-import { community } from '../store/community';
 import { pushWish, settleWishes } from './push-wish';
 import { pruneQueue } from './queue';
 import { hasWorkers } from './register';
@@ -12,7 +11,6 @@ import { type Member, memberStore, picturesCache, storedMember } from './shared'
 const describe = (id: string): Member => ({
   id,
   language,
-  icon: community.peek().icon?.url,
   titles: {
     mention: t('{name} mentioned you'),
     reply: t('{name} replied to your post'),

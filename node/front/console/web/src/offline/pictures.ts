@@ -1,8 +1,8 @@
-// The pictures of the stored copy of Home. The service worker serves them while no node does.
+// The pictures of the stored copy of Home, and the community's icons. The service worker serves them while no node does.
 
 import { ignore } from '../core/http';
 import { Recent } from '../core/recent';
-import { isPicturePath, picturesCache } from './shared';
+import { iconsCache, isPicturePath, picturesCache } from './shared';
 
 const maxPictures = 300;
 const maxBytes = 400_000;
@@ -18,6 +18,15 @@ export function onPicture(act: () => void) {
     act();
   }
   document.addEventListener('load', note, { capture: true });
+}
+
+/** Makes the cache hold the community's own icons, and no earlier ones. */
+export async function keepIcons(urls: string[]) {
+  if (!('caches' in self) || (urls.length === 0 && !(await caches.has(iconsCache)))) return;
+  const cache = await caches.open(iconsCache);
+  const missing = new Set(urls.map((url) => location.origin + url));
+  for (const request of await cache.keys()) if (!missing.delete(request.url)) await cache.delete(request);
+  await cache.addAll([...missing]);
 }
 
 /** Makes the cache hold those of some pictures that the reader has seen, and no others. It downloads nothing. */

@@ -8,14 +8,15 @@ export const memberStore = createStore('member', 'values');
 /** The cache of the pictures in the stored copy of Home. It is emptied with memberStore. */
 export const picturesCache = 'pictures';
 
+/** The cache of the community's own icon and logo. */
+export const iconsCache = 'icons';
+
 /** Reports whether a path is that of an uploaded picture. */
 export const isPicturePath = (path: string) => /^\/v1\/media\/[^/]+\/(preview|original)$/.test(path);
 
 export interface Member {
   id: string;
   language: string;
-  /** The community's, if it has one. */
-  icon?: string;
   /** The titles of notifications by their type, with {name} for the actor. The worker has no catalogues. */
   titles: Record<string, string>;
   /** The title of a notification whose details cannot be read. */

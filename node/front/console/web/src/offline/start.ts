@@ -3,9 +3,11 @@
 import { effect } from '@preact/signals';
 import { ignore } from '../core/http';
 import { logins, token, viewerID } from '../core/session';
+import { iconURL } from '../store/community';
 import { unread } from '../store/unread';
 import { followHome } from './home-copy';
 import { settleMember } from './member';
+import { keepIcons } from './pictures';
 import { pushWish } from './push-wish';
 import { startWorker } from './register';
 import { startSending } from './sender';
@@ -24,6 +26,11 @@ export function startOffline() {
   effect(() => {
     void [viewerID.value, token.value, logins.value?.length];
     settling = settling.then(settle).catch(ignore); // the app works without storage, and the next start tries again
+  });
+  let keeping: Promise<unknown> = Promise.resolve();
+  effect(() => {
+    const urls = [iconURL('heading'), iconURL('tab')].filter((url) => url !== undefined);
+    keeping = keeping.then(() => keepIcons(urls)).catch(ignore); // the next start tries again
   });
   effect(() => {
     if ('setAppBadge' in navigator) navigator.setAppBadge(unread.notifications.count.value).catch(ignore); // it is not installed

@@ -7,7 +7,7 @@ import { profilePath } from '../core/links';
 import { place, section } from '../core/router';
 import { isStaff, viewer } from '../core/session';
 import { InstallButton } from '../offline/install';
-import { community, isShutOut } from '../store/community';
+import { community, iconURL, isShutOut } from '../store/community';
 import { unread } from '../store/unread';
 import { nameOf } from '../store/users';
 import { Button, IconButton } from '../ui/button';
@@ -89,7 +89,8 @@ function Account() {
 export const Header = () => (
   <header>
     <a class="brand" href="/" aria-label={t('{community}, home', { community: community.value.name })}>
-      <img class="logo" src={(community.value.logo ?? community.value.icon)?.url ?? defaultLogo} alt="" height="36" />
+      <img class="logo" src={iconURL('heading') ?? defaultLogo} alt="" height="36" />
+      <img class="logo square" src={iconURL('tab') ?? defaultLogo} alt="" height="36" />
       <span dir="auto">{community.value.name}</span>
     </a>
     <nav id="nav" aria-label={t('Main')}>

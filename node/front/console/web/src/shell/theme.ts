@@ -1,6 +1,6 @@
 import { effect } from '@preact/signals';
 import { preferences } from '../core/preferences';
-import { community } from '../store/community';
+import { community, iconURL } from '../store/community';
 
 export const isDark = () => (preferences.theme.value || (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light')) === 'dark';
 
@@ -24,9 +24,10 @@ export const defaultLogo = '/console/icon.svg';
 /** Follows the community's icon and accent. The page names them too, but may be a stored one. */
 export function applyAppearance() {
   effect(() => {
-    const { icon, logo, accent, settings } = community.value;
+    const { accent, settings } = community.value;
     if (!('members_only' in settings)) return; // it has not been read yet
-    document.querySelector('link[rel=icon]')?.setAttribute('href', (icon ?? logo)?.url ?? defaultLogo);
+    document.querySelector('link[rel=icon]')?.setAttribute('href', iconURL('tab') ?? defaultLogo);
+    document.querySelector('link[rel=apple-touch-icon]')?.setAttribute('href', iconURL('small') ?? '/pages/icon-192.png');
     const [old, href] = [document.getElementById('accent'), accent && `/pages/accent/${accent.slice(1)}.css`];
     if (old?.getAttribute('href') === href) return;
     old?.remove();

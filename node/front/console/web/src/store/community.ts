@@ -18,6 +18,13 @@ export const community = computed<Community>(
 
 export const isFederating = computed(() => (community.value.settings.federation ?? 'off') !== 'off');
 
+/** Returns the URL of the community's own icon, or for a heading its logo. Each stands in for the other. */
+export function iconURL(form: 'heading' | 'tab' | 'small') {
+  const { icon, logo } = community.value;
+  const image = form === 'heading' ? (logo ?? icon) : (icon ?? logo);
+  return image && `/v1/media/${image.id}/original?icon=${form}`;
+}
+
 /** Says whether a member of the staff can reset passwords and delete accounts. */
 export const managesAccounts = computed(() => isAdmin.value || !community.value.settings.restrict_moderators);
 

@@ -1,6 +1,6 @@
 // The service worker. It answers only for the app's page, its files and pictures; all other requests pass it by.
 
-import { isPicturePath, picturesCache, type Started } from '../shared';
+import { iconsCache, isPicturePath, picturesCache, type Started } from '../shared';
 import { answerFile, dropMastodonCaches, install, keepLoaded, prune, retireOthers } from './files';
 import { showMessage, showView } from './notifications';
 import { answerPage, isView } from './pages';
@@ -11,6 +11,9 @@ function answer(event: FetchEvent) {
   const { origin, pathname, search } = new URL(request.url);
   if (request.method !== 'GET' || origin !== location.origin || request.headers.has('Range')) return undefined;
   if (request.mode === 'navigate') return isView(pathname) ? answerPage(request, pathname) : undefined;
+  if (request.destination === 'image' && search.startsWith('?icon=')) {
+    return networkOr(request, () => caches.match(request.url, { cacheName: iconsCache, ignoreVary: true }));
+  }
   if (request.destination === 'image' && isPicturePath(pathname)) {
     return networkOr(request, () => caches.match(pathname, { cacheName: picturesCache, ignoreVary: true }));
   }

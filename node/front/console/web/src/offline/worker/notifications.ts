@@ -21,7 +21,8 @@ interface Details {
 
 const patience = 5000;
 const inbox = '/notifications';
-const appIcon = '/pages/icon-192.png';
+/** It leads to the community's own, if that has one. */
+const appIcon = '/apple-touch-icon.png';
 
 async function read<T>(path: string, token: string): Promise<T | undefined> {
   const options = { headers: { Authorization: `Bearer ${token}` }, cache: 'no-store', signal: AbortSignal.timeout(patience) } as const;
@@ -62,7 +63,7 @@ export async function showMessage(message: Message) {
   const title = details && member.titles[await kindOf(details, member.id, message.access_token)]?.replace('{name}', name);
   await worker.registration.showNotification(title ?? member.otherTitle, {
     body: message.body,
-    icon: message.icon.startsWith(`${location.origin}/`) ? message.icon : (member.icon ?? appIcon), // another site would learn the member's IP address
+    icon: message.icon.startsWith(`${location.origin}/`) ? message.icon : appIcon, // another site would learn the member's IP address
     lang: member.language,
     tag: String(message.notification_id), // a message may come twice
     data: details ? pathOf(details) : inbox,
