@@ -1,3 +1,0 @@
-import{In as e,Kn as t,Ur as n,V as r,Y as i,qn as a}from"./index-95rSRQTi.js";function o(){let{query:o}=a.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return e(r,{title:n(`Share`),back:`/home`,children:e(`div`,{class:`inline-composer`,children:e(i,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>t(`/home`,{replace:!0})},s)})})}export{o as Share};
