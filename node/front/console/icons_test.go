@@ -48,6 +48,7 @@ func TestABlackLogoIsSeenInTheDarkThemeAtEveryWidthAndOffline(t *testing.T) {
 		p.Until(logoIsSeen)
 		p.Screenshot(fmt.Sprint("own-logo-", width), width, 700)
 	}
+	p.Until(`document.querySelector('.brand span').offsetHeight < 36`) // the name stays on one line
 	p.Until(`[...document.querySelectorAll('link[rel$=icon]')].every(link => link.href.includes('/v1/media/'))`)
 
 	p.Eventually(`return (await (await caches.open('icons')).keys()).length === 2`)

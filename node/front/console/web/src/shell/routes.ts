@@ -2,8 +2,6 @@
 
 import type { ComponentType } from 'preact';
 import { loadDeferredCatalog } from '../core/i18n';
-import { Likes, Reposts, Thread, Versions } from '../posts/thread';
-import { FollowedTags, Tagged } from '../timelines/tags';
 import * as timelines from '../timelines/timelines';
 import { MenuPage } from './navigation';
 import { AfterLogin, ToFilters } from './redirects';
@@ -31,6 +29,8 @@ const rare: typeof lazy = (load, pick) =>
 
 const login = () => import('../welcome/login');
 const lists = () => import('../people/lists');
+const tags = () => import('../timelines/tags');
+const details = () => import('../posts/details');
 const related = () => import('../people/related');
 const messages = () => import('../messages/conversations');
 const profile = lazy(
@@ -96,8 +96,16 @@ export const routes: Route[] = [
   route('members', '/mentions', timelines.Mentions),
   route('members', '/bookmarks', timelines.Bookmarks),
   route('members', '/likes', timelines.Likes),
-  route('members', '/tags', FollowedTags),
-  route('visitors', '/tags/{tag}', Tagged),
+  route(
+    'members',
+    '/tags',
+    lazy(tags, (m) => m.FollowedTags),
+  ),
+  route(
+    'visitors',
+    '/tags/{tag}',
+    lazy(tags, (m) => m.Tagged),
+  ),
   route(
     'members',
     '/lists',
@@ -139,10 +147,29 @@ export const routes: Route[] = [
     lazy(related, (m) => m.Muted),
   ),
 
-  route('visitors', '/{_:@.+|post}/{id}', Thread),
-  route('visitors', '/{_:@.+|post}/{id}/{_:favourites|likes}', Likes),
-  route('visitors', '/{_:@.+|post}/{id}/{_:reblogs|reposts}', Reposts),
-  route('visitors', '/{_:@.+|post}/{id}/history', Versions),
+  route(
+    'visitors',
+    '/{_:@.+|post}/{id}',
+    lazy(
+      () => import('../posts/thread'),
+      (m) => m.Thread,
+    ),
+  ),
+  route(
+    'visitors',
+    '/{_:@.+|post}/{id}/{_:favourites|likes}',
+    lazy(details, (m) => m.Likes),
+  ),
+  route(
+    'visitors',
+    '/{_:@.+|post}/{id}/{_:reblogs|reposts}',
+    lazy(details, (m) => m.Reposts),
+  ),
+  route(
+    'visitors',
+    '/{_:@.+|post}/{id}/history',
+    lazy(details, (m) => m.Versions),
+  ),
   route(
     'members',
     '/share',

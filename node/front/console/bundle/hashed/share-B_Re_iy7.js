@@ -1,3 +1,0 @@
-import{Gr as e,H as t,Jn as n,Rn as r,X as i,Yn as a}from"./index-DAh_xst7.js";function o(){let{query:o}=a.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return r(t,{title:e(`Share`),back:`/home`,children:r(`div`,{class:`inline-composer`,children:r(i,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>n(`/home`,{replace:!0})},s)})})}export{o as Share};
