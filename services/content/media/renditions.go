@@ -29,9 +29,10 @@ func (s *Service) OpenIcon(ctx context.Context, id string, form social.IconForm)
 	if m.Owner != social.Operators || !m.IsPicture() || m.IsEvidence {
 		return Content{}, none(id)
 	}
-	c, err := s.openMade(ctx, m, "-"+string(form), func(ctx context.Context, file io.ReadSeeker) (pictures.Picture, error) {
+	draw := func(ctx context.Context, file io.ReadSeeker) (pictures.Picture, error) {
 		return s.processor.Icon(ctx, m.Type, file, form)
-	})
+	}
+	c, err := s.openMade(ctx, m, "-"+string(form), draw)
 	c.Public = true
 	return c, err
 }

@@ -81,10 +81,15 @@ func answerToTheFirst(t *testing.T, s *browsertest.Fixture) {
 
 func threadWrittenLive(t *testing.T, s *browsertest.Fixture) {
 	a := s.Join(t, "serial")
-	a.Post("before")
 	p := s.Page(a, "/home")
+	p.Visible("main .empty")
+	a.Post("before")
 	reads(p, "before|")
-	last := writeParts(a, "", 1, 32)
+	var last string
+	for from := 1; from < 32; from += 8 { // a reader who is a whole page behind would get it by paging
+		last = writeParts(a, last, from, from+7)
+		p.Visible(fmt.Sprintf(`[data-id=%q]`, last))
+	}
 	const folded = "part 1-Show 29 more posts-part 31-part 32|before|"
 	reads(p, folded)
 	p.CheckAtBothWidths("folded-thread")
