@@ -13,6 +13,7 @@ func TestReadingPosition(t *testing.T) {
 	browsertest.RunCases(t, browsertest.Cases{
 		"Home stays where it was left, also after a reload": homePosition,
 		"the position follows a member to another device":   otherDevice,
+		"a marker that a reload cuts off loses no position": markerCutOff,
 		"a long timeline keeps only what is near":           longTimeline,
 	})
 }
@@ -90,6 +91,19 @@ func otherDevice(t *testing.T, s *browsertest.Fixture) {
 	rested(desktop, "number 49")
 	phone.Run(`document.dispatchEvent(new Event('visibilitychange', { bubbles: true }))`)
 	phone.Until(atTop)
+}
+
+func markerCutOff(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "hasty")
+	postMany(a, 30)
+	p := s.Page(a, "/home")
+	scrollTowards(p, "number 22", 1)
+	p.UntilRead("/v1/markers", `r.home?.last_read_id === `+postWith("number 22")+`.dataset.id`)
+	p.Run(`{ const really = fetch;
+		window.fetch = (url, options) => options?.method === 'PUT' ? new Promise(() => {}) : really(url, options) }`)
+	scrollTowards(p, "number 12", 1)
+	p.Reload()
+	isAt(p, "number 12")
 }
 
 func longTimeline(t *testing.T, s *browsertest.Fixture) {

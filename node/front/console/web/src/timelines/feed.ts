@@ -154,8 +154,10 @@ export class Feed {
     const first = there?.entries.length === 0 ? top : there;
     if (!first) return undefined;
     let { entries, next } = first;
-    const isShort = () => endsAbove(entries, place) || (endsAbove(entries, position.id) && !isAmong(entries, position.id));
-    for (let pages = 1; pages < maxOpeningPages && next && position.thread && isShort(); pages++) {
+    // Without posts below it, the window could not scroll to the position.
+    const isShort = () =>
+      entries.filter((e) => e.id < place).length < limit / 2 || (endsAbove(entries, position.id) && !isAmong(entries, position.id));
+    for (let pages = 1; pages < maxOpeningPages && next && isShort(); pages++) {
       const page = await this.read({ cursor: next });
       if (!page) return undefined;
       [entries, next] = [[...entries, ...page.entries], page.next];
