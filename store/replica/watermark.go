@@ -63,6 +63,12 @@ func (r *reporters) Peers() (peers []watermark.Peer) {
 	return peers
 }
 
+func (r *reporters) ReachesAll() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.silent) == 0 && r.net.reachesAll()
+}
+
 func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {
 	var reply watermarkReply
 	began, request := time.Now(), watermarkRequest{since, r.subscriber.Position(peer)}

@@ -22,6 +22,8 @@ type scene struct {
 	tasks  sync.WaitGroup
 	delay  atomic.Int64 // of a call, beyond the usual, in nanoseconds
 
+	lacksMember atomic.Bool // one that is not among the others
+
 	mu    sync.Mutex
 	asked []int
 }
@@ -53,6 +55,8 @@ func (s *scene) Peers() (peers []Peer) {
 	}
 	return peers
 }
+
+func (s *scene) ReachesAll() bool { return !s.lacksMember.Load() }
 
 func (s *scene) Ask(_ context.Context, peer p2p.NodeID, since int64) (Report, error) {
 	i := int(peer[0] - '0')
@@ -257,6 +261,18 @@ func TestAReaderWaitsForASlowWriteBelowTheItemThatItRequires(t *testing.T) {
 		time.AfterFunc(8*time.Second, write.End)
 		if mark := s.Await(s.t.Context(), Posts, item, true); !mark.After(item) {
 			t.Errorf("the reader gave up after %s", time.Since(item))
+		}
+	})
+}
+
+// Such a write may be waiting for the node that has failed.
+func TestDuringAFailureAReaderWaitsOnlyTwoSecondsForASlowWrite(t *testing.T) {
+	withPeers(t, 1, func(s *scene) {
+		s.others[0].Begin(Writing)
+		item := time.Now()
+		time.AfterFunc(time.Second, func() { s.lacksMember.Store(true) })
+		if s.Await(s.t.Context(), Posts, item, true); time.Since(item) != 2*time.Second {
+			t.Errorf("the reader waits for %s", time.Since(item))
 		}
 	})
 }

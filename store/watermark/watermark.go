@@ -20,7 +20,8 @@ const (
 )
 
 const (
-	// A reader that requires no item waits for at most shortWait, or for longWait if no round is recent.
+	// A reader waits for at most shortWait, or for longWait if no round is recent. One that requires an item waits
+	// for longWait during a failure, and otherwise until maxHeldBack.
 	shortWait, longWait = 250 * time.Millisecond, 2 * time.Second
 	// maxHeldBack is the age at which a reader gets an item that it requires. It is less than the Horizon, because a
 	// request has only ten seconds, and must still read its page.
@@ -46,6 +47,7 @@ type Watermarks struct {
 	lastRound  time.Time // when all peers had last been asked or heard from; monotonic, like lastWanted
 	lastWanted time.Time
 	alone, far bool // in the last round
+	reachesAll bool // after the last round
 }
 
 // reader waits for a watermark.
@@ -117,13 +119,9 @@ func (w *Watermarks) Await(ctx context.Context, d Depth, item time.Time, require
 	if now := w.now(); mark.Sub(now) >= reach { // it is out of reach, but the items below it are not
 		mark, required = now.Truncate(time.Millisecond), false
 	}
-	patience := shortWait
-	if age := max(w.now().Sub(mark), 0); required {
-		patience = max(maxHeldBack-age, shortWait)
-	}
 	r := w.want(d, mark, required)
 	for waits := r != nil; waits; {
-		waits = sleep(ctx, patience, r.passed) && time.Since(began) < longWait && w.lacksRound(r)
+		waits = sleep(ctx, shortWait, r.passed) && w.keepsWaiting(r, time.Since(began), required)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -134,12 +132,17 @@ func (w *Watermarks) Await(ctx context.Context, d Depth, item time.Time, require
 	return w.raise(d, time.Time{})
 }
 
-// lacksRound reports whether a reader is still waiting, and no round is recent. The watermark is then too old to use.
-func (w *Watermarks) lacksRound(r *reader) bool {
+// keepsWaiting reports whether a reader should wait for longer than it has.
+func (w *Watermarks) keepsWaiting(r *reader, waited time.Duration, required bool) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	_, isWaiting := w.waiting[r]
-	return isWaiting && time.Since(w.lastRound) > recent
+	lacksRound := time.Since(w.lastRound) > recent // the watermark is then too old to use
+	holdsBack := required && max(waited, w.now().Sub(r.mark)) < maxHeldBack
+	if waited < longWait {
+		return isWaiting && (lacksRound || holdsBack)
+	}
+	return isWaiting && holdsBack && w.reachesAll // during a failure, polling can miss items anyway
 }
 
 // want tells Run that a reader needs a watermark. It returns nil if the reader should not wait.
