@@ -34,6 +34,8 @@ func (c *Client) RemoveCommunityPicture(ctx context.Context) error {
 type (
 	// CommunityImage names one of a community's images.
 	CommunityImage = social.CommunityImage
+	// IconForm is a way of drawing a community's icon or logo.
+	IconForm = social.IconForm
 	// AdminOverview is what admins see of the cluster.
 	AdminOverview = apitypes.AdminOverview
 	// ActivityWeek counts what members have done in a week.
@@ -45,6 +47,15 @@ const (
 	CommunityPicture = social.CommunityPicture
 	CommunityLogo    = social.CommunityLogo
 	CommunityIcon    = social.CommunityIcon
+)
+
+// The forms of an icon.
+const (
+	IconHeading  = social.IconHeading
+	IconTab      = social.IconTab
+	IconSmall    = social.IconSmall
+	IconLarge    = social.IconLarge
+	IconMaskable = social.IconMaskable
 )
 
 // SetCommunityImage is SetCommunityPicture for any of them.
