@@ -185,10 +185,10 @@ To see the cluster in the console, open /cluster and enter the operator token:
   go run ./cmd/grapevine token --secret-file %[6]s/secret
 %[10]s
 To break or check more: go run ./testnet COMMAND%[7]s
-where COMMAND is partition '1,2|3', heal, check, status or load DIR.
+where COMMAND is partition '%[11]s', heal, check, status or load DIR.
 Data and logs are in %[6]s. Press Ctrl-C to stop.
 `, sample.Visitor, sample.Password(sample.Visitor), url(0), url(1), url(2), c.Dir(), dataHint(o), s.Nodes[0].S3,
-		adminHint(c), experiment(o, s.Nodes))
+		adminHint(c), experiment(o, s.Nodes), s.ExampleSplit())
 	return nil
 }
 

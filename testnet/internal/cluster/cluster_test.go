@@ -240,6 +240,9 @@ func TestEachNodeMustBeInExactlyOneGroup(t *testing.T) {
 			t.Errorf("%q was read as %v", bad, groups)
 		}
 	}
+	if _, err := s.ParseGroups(s.ExampleSplit()); err != nil {
+		t.Errorf("its own example: %v", err)
+	}
 	groups, err := s.ParseGroups("xa|xb|3")
 	if err != nil || fmt.Sprint(groups) != "[[1] [2] [3]]" {
 		t.Errorf("got %v, %v", groups, err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -28,9 +29,20 @@ func (s State) ParseGroups(text string) ([][]int, error) {
 		groups = append(groups, group)
 	}
 	if len(groups) < 2 || len(seen) != len(s.Nodes) {
-		return nil, fmt.Errorf("cluster: %q must put each of %d nodes into one of at least two groups, such as 1,2|3", text, len(s.Nodes))
+		return nil, fmt.Errorf("cluster: %q must put each of %d nodes into one of at least two groups, such as %s",
+			text, len(s.Nodes), s.ExampleSplit())
 	}
 	return groups, nil
+}
+
+// ExampleSplit returns groups that cut a minority of the nodes off, as in 1,2|3.
+func (s State) ExampleSplit() string {
+	var names []string
+	for _, n := range s.Nodes {
+		names = append(names, strconv.Itoa(n.Index))
+	}
+	majority := len(names) - len(names)/2
+	return strings.Join(names[:majority], ",") + "|" + strings.Join(names[majority:], ",")
 }
 
 // CutFrom returns the nodes that a node is cut off from, by index.

@@ -172,8 +172,8 @@ func (s *script) welcome(ctx context.Context) {
 	for _, text := range []string{
 		"Welcome, @" + sample.Visitor + "! Everybody and everything here is sample data, so change what you like.",
 		"A report is waiting. To decide it, log in as " + Admin + " with the password that the testnet has printed.",
-		"Try this: crash another node with \"go run ./testnet kill 2\", and answer this post. " +
-			"After \"go run ./testnet restart 2\", that node has your answer too.",
+		"Try this: crash another node with the command that the testnet has printed, and answer this post. " +
+			"After its restart, that node has your answer too.",
 	} {
 		previous = s.post(ctx, Admin, client.NewPost{Text: text, ReplyTo: previous})
 	}
