@@ -19,6 +19,7 @@ func TestStayingLoggedIn(t *testing.T) {
 		"accounts keep their drafts, defaults and timelines apart, and are renewed": accountsStayApart,
 		"logging out keeps drafts, and ends the session once it can":                logsOutOffline,
 		"logging out says who stays logged in, and can end every session":           logsOutOfAll,
+		"logging out of all holds offline, with a second tab":                       logsOutOfAllInTwoTabs,
 		"the accounts that have stayed can be logged out from the login page":       logsOutTheRest,
 	})
 }
@@ -103,6 +104,25 @@ func logsOutOfAll(t *testing.T, s *browsertest.Fixture) {
 	p.Until(`!document.querySelector('.switch')`)
 	logInAs(p, first)
 	p.Has("#post-text", "half a thought")
+}
+
+func logsOutOfAllInTwoTabs(t *testing.T, s *browsertest.Fixture) {
+	first, second := s.Join(t, "firsttab"), s.Join(t, "secondtab")
+	p, x := s.Behind(first, "/home")
+	addAccount(p, second)
+	other := p.OpenSibling(p.Evaluate(`location.href`))
+	other.Visible("#account .menu")
+	// As without a network, its requests fail before it has heard of all that the first tab has stored.
+	other.Run(`window.fetch = () => Promise.reject(new TypeError('offline'))`)
+	p.InAccountMenu("[data-act=log-out]")
+	p.Click("dialog [name=all]")
+	x.Cut()
+	p.Click("dialog [type=submit]")
+	p.Shows("#say", "will be ended")
+	other.Until(`!document.querySelector('#account .menu')`)
+	x.Mend()
+	awaitStatus(p, first.Token, http.StatusUnauthorized)
+	p.Keeps(false, first.Token)
 }
 
 func logsOutTheRest(t *testing.T, s *browsertest.Fixture) {

@@ -31,7 +31,7 @@ function byCode({ code, field, params: { limit } }: Refusal) {
     case 'file_too_large':
       return limit && t('The file is too large. The limit is {size}.', { size: bytes(limit) });
     case 'file_unreadable':
-      return t('This file cannot be read. Save it as JPEG, PNG, MP4 or MP3.');
+      return t('This file cannot be read. Save a picture as JPEG or PNG, video as MP4, and audio as MP3.');
     case 'content_not_allowed':
       return t('This community does not allow some of these words, links or files.');
     case 'import_type_required':

@@ -68,7 +68,8 @@ export async function renewLogins() {
   }
   for (const session of inactive.peek()) {
     const other = await refreshed(session.token, { token: session.token }).catch((error) => (hasStatus(error, 401) ? undefined : session));
-    if (inactive.peek().some((s) => s.token === session.token))
+    // Without an answer nothing is stored, since this tab may not know yet that another has logged the account out.
+    if (other !== session && inactive.peek().some((s) => s.token === session.token))
       keepLogin({ id: session.user.id, inactive: other && { ...session, ...other } });
   }
 }

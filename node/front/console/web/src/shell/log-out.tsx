@@ -5,6 +5,7 @@ import { draftNames } from '../core/drafts';
 import { ignore } from '../core/http';
 import { list, plural, t } from '../core/i18n';
 import { forgetAccount, inactive, leaveAccount, revoke } from '../core/login';
+import { navigate } from '../core/router';
 import { token, viewer, viewerID } from '../core/session';
 import { save } from '../core/stored';
 import type { User } from '../core/types';
@@ -61,7 +62,8 @@ export async function askToLogOut(isEverywhere = false) {
   const unsent = unsentWarning(leaving);
   async function submit({ all, keep }: Values) {
     if (isEverywhere && member?.id === viewerID.peek()) await api.delete('/v1/sessions');
-    await logOut(idsOf(all ? [...leaving, ...otherUsers()] : leaving), Boolean(keep));
+    await logOut(idsOf(all ? [...otherUsers(), ...leaving] : leaving), Boolean(keep)); // the one in use last: other tabs react to that
+    if (otherUsers().length > 0) navigate('/login'); // which shows who stays
   }
   const ownTitle = isEverywhere ? t('Log out everywhere') : t('Log out');
   ask(
