@@ -16,6 +16,10 @@ func TestThreadsInTimelines(t *testing.T) {
 		"a thread of several pages is whole and in order":     threadOfSeveralPages,
 		"the place in a thread survives its growth":           placeInAThread,
 		"a thread in view stays when its newest post is gone": threadLosesItsEnd,
+		"a thread stays in order when a part is deleted":      threadLosesAPart,
+		"a thread is in order around a part that is hidden":   threadWithAHiddenPart,
+		"the place in a thread survives deletions":            placeAmongDeletions,
+		"an unfolded thread at the top stays put":             unfoldedAtTheTop,
 	})
 }
 
@@ -157,4 +161,83 @@ func threadLosesItsEnd(t *testing.T, s *browsertest.Fixture) {
 	a.Call("DELETE", "/v1/posts/"+third, nil)
 	p.Until(fmt.Sprintf(`%s.includes(%q)`, timelineText, "newer|part 1-part 2|number 11"))
 	isAt(p, "part 1")
+}
+
+const gapNote = "Replying to a post that is not available here"
+
+// openThread writes a thread and opens Home. It returns the IDs by the numbers of the parts.
+func openThread(s *browsertest.Fixture, a *browsertest.Account, parts int) (*browsertest.Tab, []string) {
+	a.T.Helper()
+	ids := make([]string, parts+1)
+	for i := 1; i <= parts; i++ {
+		ids[i] = writeParts(a, ids[i-1], i, i)
+	}
+	p := s.Page(a, "/about")
+	awaitHome(p, ids[parts])
+	p.GoTo("/home")
+	return p, ids
+}
+
+func threadLosesAPart(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "pruner")
+	p, ids := openThread(s, a, 5)
+	reads(p, "part 1-Show 2 more posts-part 4-part 5|")
+	a.Call("DELETE", "/v1/posts/"+ids[3], nil)
+	reads(p, "part 1-part 2|part 4-part 5|")
+	p.Shows(fmt.Sprintf(`[data-id=%q] .note`, ids[4]), gapNote)
+}
+
+func threadWithAHiddenPart(t *testing.T, s *browsertest.Fixture) {
+	a, author := s.Join(t, "squeamish"), s.Join(t, "blunt")
+	a.Follow(author)
+	a.Call("POST", "/v1/filters", map[string]any{
+		"title": "Gore", "contexts": []string{"home"}, "action": "hide",
+		"keywords": []map[string]any{{"keyword": "gore"}},
+	})
+	first := author.Post("part 1")
+	third := writeParts(author, author.Post("gore", "reply_to", first), 3, 3)
+	p := s.Page(a, "/about")
+	awaitHome(p, third)
+	p.GoTo("/home")
+	reads(p, "part 1|part 3|")
+	p.Shows(fmt.Sprintf(`[data-id=%q] .note`, third), gapNote)
+
+	writeParts(author, author.Post("more gore", "reply_to", third), 5, 5)
+	p.Refreshed(fmt.Sprintf(`%s === %q`, timelineText, "part 1|part 3|part 5|"))
+}
+
+func placeAmongDeletions(t *testing.T, s *browsertest.Fixture) {
+	a := s.Join(t, "reviser")
+	postMany(a, 10)
+	p, ids := openThread(s, a, 30)
+	p.Click(".unfold")
+	scrollTowards(p, "part 15", 1)
+	a.Call("DELETE", "/v1/posts/"+ids[20], nil)
+	p.Until(`!` + postWith("part 20"))
+	p.Reload()
+	isAt(p, "part 15")
+	p.Until(fmt.Sprintf(`%s.includes(%q)`, timelineText, "part 19|part 21-part 22-part 23"))
+
+	p.GoTo("/menu")
+	for _, id := range ids[14:16] {
+		a.Call("DELETE", "/v1/posts/"+id, nil)
+		p.UntilRead("/v1/timelines/home?limit=40", fmt.Sprintf(`r.items.every(p => p.id !== %q)`, id))
+	}
+	p.Reload()
+	p.GoTo("/home")
+	isAt(p, "part 16")
+}
+
+func unfoldedAtTheTop(t *testing.T, s *browsertest.Fixture) {
+	a, other := s.Join(t, "unfolder"), s.Join(t, "heckler")
+	a.Follow(other)
+	p, ids := openThread(s, a, 12)
+	reads(p, "part 1-Show 9 more posts-part 11-part 12|")
+	p.Run(`document.querySelector('.unfold').click()`) // without scrolling to it
+	reads(p, wholeThread(12))
+	top := postWith("part 4") + `.getBoundingClientRect().top`
+	p.Run(`window.before = ` + top)
+	other.Post("Not so", "reply_to", ids[2])
+	p.Refreshed(fmt.Sprintf(`%s === %q`, timelineText, "Not so|"+wholeThread(12)))
+	p.Until(`Math.abs(` + top + ` - window.before) < 3`)
 }

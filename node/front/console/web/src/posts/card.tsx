@@ -117,6 +117,8 @@ export interface CardProps {
   isFocus?: boolean;
   /** Its parent is shown above it, so that it need not name that. */
   isInThread?: boolean;
+  /** It follows an earlier post of its thread, but its parent is deleted or hidden. */
+  isAfterGap?: boolean;
   /** Its parent, if that is shown elsewhere in the list. The card repeats how it begins. */
   answers?: Entry;
   class?: string;
@@ -129,7 +131,7 @@ export interface CardProps {
 const interactive = 'a, button, summary, input, textarea, select, form, video, audio, .popup';
 
 /** Follows the post's changes, and is nothing once it is deleted. */
-export function PostCard({ entry, isFocus, isInThread, answers, class: name, onReply = replyTo, children }: CardProps) {
+export function PostCard({ entry, isFocus, isInThread, isAfterGap, answers, class: name, onReply = replyTo, children }: CardProps) {
   const post = entry.held.post.value;
   if (!post) return null;
   const author = userOf(post.author);
@@ -162,7 +164,7 @@ export function PostCard({ entry, isFocus, isInThread, answers, class: name, onR
           </a>
         </div>
         <div class="marks">
-          {post.reply_to_author && !isInThread && (
+          {post.reply_to_author && !isInThread && !isAfterGap && (
             <Note icon="reply">
               {post.reply_to_author === post.author
                 ? t('Continues a thread')
@@ -170,7 +172,7 @@ export function PostCard({ entry, isFocus, isInThread, answers, class: name, onR
               {parent && <q dir="auto">{gist(parent, answers.filtered).slice(0, 200)}</q>}
             </Note>
           )}
-          {post.missing_parent && <Note icon="reply">{t('Replying to a post that is not available here')}</Note>}
+          {(post.missing_parent || isAfterGap) && <Note icon="reply">{t('Replying to a post that is not available here')}</Note>}
           {post.visibility === 'direct' && post.mentions && <p class="note">{t('To {names}', { names: namesOf(post.mentions) })}</p>}
           <Marks post={post} />
         </div>

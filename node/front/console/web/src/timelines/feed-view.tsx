@@ -12,7 +12,7 @@ import type { Post } from '../core/types';
 import { Icon } from '../ui/icon';
 import { Empty, Failure, Loading, LoadMore, topEdge } from '../ui/page';
 import type { Block } from './blocks';
-import { Feed, type Position, type Source } from './feed';
+import { Feed, type Position, type Source, standIns } from './feed';
 import { ThreadView } from './thread-view';
 
 const nearMargin = '1500px';
@@ -146,7 +146,7 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
       });
     }
 
-    feed.inView = () => (scrollY < topZone && !feed.newer.peek() ? [] : postsInView(list.current));
+    feed.inView = () => postsInView(list.current).filter((at) => scrollY >= topZone || feed.newer.peek() || feed.isUnfolded(at));
     if (left) claimScroll();
     start().catch(() => undefined); // the next refresh tries again
     const late = setTimeout(() => feed.openCopy(left), patience);
@@ -201,15 +201,17 @@ function FeedView(props: FeedProps) {
     // The post may be deleted, or its block not drawn.
     const at = feed.threadOf(target.id)?.at ?? target.thread?.at ?? target.id;
     const block = list.current?.children[blocks.peek()?.findIndex((b) => b.ids.includes(at)) ?? -1];
-    const card = list.current?.querySelector(`[data-id="${CSS.escape(target.id)}"]`) ?? block;
+    const cardOf = (id: string) => list.current?.querySelector(`[data-id="${CSS.escape(id)}"]`);
+    const id = standIns(target).find(cardOf) ?? target.id;
+    const card = cardOf(id) ?? block;
     if (!card) return;
     claimScroll();
-    const distance = card.getBoundingClientRect().top - topEdge() - (target.offset ?? 0);
+    const distance = card.getBoundingClientRect().top - topEdge() - ((id === target.id && target.offset) || 0);
     if (Math.abs(distance) >= 0.5) scrollBy(0, distance); // any call would end the glide of a touch screen
   });
 
   useLayoutEffect(() => {
-    if (waiting.value.length > 0 && scrollY < topZone) void feed.showNewest();
+    if (waiting.value.length > 0 && scrollY < topZone) void feed.showNewest(feed.inView());
   });
 
   async function showNewest() {

@@ -7,7 +7,7 @@ import { Problem } from '../core/http';
 import type { Post } from '../core/types';
 import { expectPosts, holdPosts } from '../store/posts';
 import { type Block, cut, distribute, type Group, giveUp, insert, keepOnly, linksOf } from './blocks';
-import { contextOf, type FeedEntry, linked, readContext } from './context';
+import { contextOf, type FeedEntry, linked, parentOfGone, readContext } from './context';
 import { arrange, shownOf, type Thread } from './threads';
 
 export interface Query {
@@ -55,6 +55,13 @@ const isID = (id = '') => /^[0-7][0-9A-Z]{25}$/.test(id);
 
 const isAmong = (entries: FeedEntry[], id: string) => [...entries, ...contextOf(entries)].some((e) => e.id === id);
 
+/** Returns the post of a position, then those of its thread that stand in for it if it is gone. */
+export function standIns({ id, thread }: Position) {
+  const ids = thread?.ids ?? [];
+  const at = ids.indexOf(id);
+  return [id, ...ids.slice(at + 1), ...ids.slice(0, at).reverse()];
+}
+
 export class Feed {
   /** Undefined until the first page is there. */
   readonly blocks = signal<Block[]>();
@@ -69,7 +76,7 @@ export class Feed {
   /** Where the window must be after the next drawing. */
   target: Position | 'top' | undefined;
 
-  /** Returns the posts in the window, unless the reader is at the top and so follows what is new. The view sets it. */
+  /** Returns the posts in the window, or only those of unfolded threads if the reader is at the top. The view sets it. */
   inView: () => Position[] = () => [];
 
   private threads: Thread[] = [];
@@ -105,7 +112,7 @@ export class Feed {
     const posts = links.flatMap((each) => each.posts);
     if (!this.source.isTimeline) return posts.map(({ id }) => ({ at: id, ids: [id], folded: 0 }));
     const context = this.source.hasContext ? links.flatMap((each) => each.context) : undefined;
-    return arrange({ posts, context, reading: this.reading, unfolded: this.unfolded });
+    return arrange({ posts, context, parentOfGone, reading: this.reading, unfolded: this.unfolded });
   }
 
   /** Groups the posts of blocks into threads, and shows them. What the reader has in view stays where it is. */
@@ -129,6 +136,8 @@ export class Feed {
   }
 
   threadOf = (id: string) => this.threads.find((thread) => thread.ids.includes(id));
+
+  isUnfolded = ({ id }: Position) => this.threadOf(id)?.ids.some((each) => this.unfolded.has(each));
 
   unfold({ ids }: Thread) {
     for (const id of ids.slice(1)) this.unfolded.add(id);
@@ -154,9 +163,10 @@ export class Feed {
     const first = there?.entries.length === 0 ? top : there;
     if (!first) return undefined;
     let { entries, next } = first;
+    // Context ends at a deleted post, so the start of the thread may have to come by page too.
+    const lacks = (id = position.id) => endsAbove(entries, id) && !isAmong(entries, id);
     // Without posts below it, the window could not scroll to the position.
-    const isShort = () =>
-      entries.filter((e) => e.id < place).length < limit / 2 || (endsAbove(entries, position.id) && !isAmong(entries, position.id));
+    const isShort = () => entries.filter((e) => e.id < place).length < limit / 2 || lacks() || lacks(position.thread?.ids[0]);
     for (let pages = 1; pages < maxOpeningPages && next && isShort(); pages++) {
       const page = await this.read({ cursor: next });
       if (!page) return undefined;
@@ -173,9 +183,9 @@ export class Feed {
     if (thread) this.reading = [thread];
     this.show(cut(entries), []);
     if (!position || !thread) return;
-    const own = position.offset !== undefined && this.threadOf(position.id) ? position.id : undefined;
-    const id = own ?? this.threads.find(({ at }) => at <= thread.at)?.ids[0];
-    this.target = id ? { id, offset: position.offset } : 'top';
+    const id = this.threads.find(({ at }) => at <= thread.at)?.ids[0];
+    if (position.offset !== undefined && standIns(position).some(this.threadOf)) this.target = position;
+    else this.target = id ? { id, offset: position.offset } : 'top';
   }
 
   /** Reads the list from its top or, in a timeline, from a position. */
@@ -239,7 +249,7 @@ export class Feed {
   }
 
   /** Shows what waits, in the places that a page would give it: the stream can bring posts out of order. */
-  private showWaiting() {
+  private showWaiting(inView: Position[]) {
     const waiting = this.waiting.peek().toSorted((a, b) => (a.id < b.id ? 1 : -1));
     const first = this.all().flatMap((b) => b.ids)[0] ?? '';
     const isLate = (e: FeedEntry) => this.source.isTimeline && e.id < first;
@@ -247,13 +257,13 @@ export class Feed {
       this.waiting.value = [];
       this.fill(waiting.filter(isLate));
       this.reading = [];
-      this.show([...cut(waiting.filter((e) => !isLate(e))), ...this.all()], []);
+      this.show([...cut(waiting.filter((e) => !isLate(e))), ...this.all()], inView);
     });
   }
 
-  /** Shows the newest posts, for a reader who is at the top or wants to be. */
-  async showNewest() {
-    if (!this.newer.peek() && this.all().length < maxBlocks) return this.showWaiting();
+  /** Shows the newest posts, for a reader who is at the top or wants to be. The posts given stay where they are. */
+  async showNewest(inView: Position[] = []) {
+    if (!this.newer.peek() && this.all().length < maxBlocks) return this.showWaiting(inView);
     this.waiting.value = [];
     return this.open();
   }

@@ -33,7 +33,13 @@ export function ThreadView({ group: { thread, shown, answers }, class: name, onU
         </button>
       )}
       {rest.map((e, i) => (
-        <PostCard key={e.id} entry={e} isInThread={shown[i]?.id === e.parent} class={classes(isJoined(i + 1) && 'joined')} />
+        <PostCard
+          key={e.id}
+          entry={e}
+          isInThread={shown[i]?.id === e.parent}
+          isAfterGap={!isJoined(i)}
+          class={classes(isJoined(i + 1) && 'joined')}
+        />
       ))}
     </div>
   );

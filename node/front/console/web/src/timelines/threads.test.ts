@@ -33,6 +33,12 @@ test('an unfolded thread stays so as it grows', () => equal(arranged(`h>g g>f ${
 test('a thread that is being read grows in place', () => equal(arranged('e>d d>b c b>a a', reading('b>a a')), 'c abde'));
 test('an answer to what is being read comes above it', () => equal(arranged('d>b! c b>a a', reading('b>a a')), 'd c ab'));
 test('a thread that is being read stays when its newest post goes', () => equal(arranged('b a', reading('c>a b a')), 'a b'));
+test('a thread stays in order across posts that are gone', () =>
+  equal(arranged('e>d d>c a', { parentOfGone: (id) => ({ c: 'b', b: 'a' })[id] }), 'ade'));
+test('a circle of posts that are gone ends', () => equal(arranged('c>b a', { parentOfGone: () => 'b' }), 'c a'));
+test('a thread that is being read stays one when a part goes', () => equal(arranged('d>c c a', reading('d>c c>b b>a a')), 'acd'));
+test('a part that returns takes its place again', () =>
+  equal(arranged('c>b b>a a', { reading: [{ at: 'c', ids: ['a', 'c'], folded: 0 }] }), 'abc'));
 test('without context, only a parent nearby joins its reply', () => {
   equal(arranged('c>a b a', { context: undefined }), 'ac b');
   equal(arranged('l>a k j i h g f e d c b a', { context: undefined }), 'l k j i h g f e d c b a');
@@ -86,13 +92,25 @@ test('each post appears once', () =>
     }),
   ));
 
-test('a line joins only a reply and its parent', () =>
+test('in a thread, a reply follows its parent, unless that is gone', () =>
   check(
     fc.property(changes(true), ({ all, known, reading }) => {
       for (const { ids } of arrange({ ...known, reading })) {
         const parents = ids.slice(1).map((id) => all.find((post) => post.id === id)?.parent);
-        deepEqual(parents, ids.slice(0, -1));
+        const isGone = (id?: string) => ![...known.posts, ...known.context].some((post) => post.id === id);
+        for (const [i, parent] of parents.entries()) ok(parent === ids[i] || isGone(parent), ids[i + 1]);
       }
+    }),
+  ));
+
+test('posts that are gone leave the others in reading order', () =>
+  check(
+    fc.property(conversations(false), fc.array(index, { maxLength: 10 }), (all, gone) => {
+      const parentOf = (id: string) => all.find((post) => post.id === id)?.parent;
+      const isLeft = ({ id }: Linked) => !gone.map(idOf).includes(id);
+      const { posts, context } = knownOf(all);
+      const ids = arrange({ posts: posts.filter(isLeft), context: context.filter(isLeft), parentOfGone: parentOf }).flatMap((t) => t.ids);
+      for (const [i, id] of ids.entries()) for (let up = parentOf(id); up; up = parentOf(up)) ok(ids.indexOf(up) < i, id);
     }),
   ));
 

@@ -9,7 +9,7 @@ export interface Linked {
   repostOf?: string;
 }
 
-/** Posts in reading order. Each is a reply to the one before it, so a line can join them all. */
+/** Posts in reading order. Each is a reply to the one before it, unless posts between them are gone. */
 export interface Thread {
   /** The ID by which it is sorted into the timeline. */
   at: string;
@@ -23,6 +23,8 @@ export interface Known {
   posts: Linked[];
   /** The posts above them. Undefined in a timeline that does not read those. */
   context?: Linked[];
+  /** Returns what a deleted or hidden post answers, if that is known. */
+  parentOfGone?: (id: string) => string | undefined;
   /** Threads of an earlier result, in its order, that the reader has had in view. */
   reading?: Thread[];
   /** Posts that the reader has asked to see. */
@@ -36,11 +38,19 @@ export interface Known {
 const reach = 10;
 const shownAtEnd = 2;
 const minFolded = 2;
+const maxGap = 100;
 
 const newestFirst = (a: string, b: string) => Number(a < b) - Number(a > b);
 
 /** Returns the posts of a thread that are not folded away. */
 export const shownOf = ({ ids, folded }: Thread) => ids.toSpliced(1, folded);
+
+/** Returns a post's parent or, if that is gone, the nearest known post above it. */
+export function nearestAbove({ parent }: Linked, known: Map<string, Linked>, parentOfGone: Known['parentOfGone']) {
+  let id = parent;
+  for (let gap = 0; id && !known.has(id) && gap < maxGap; gap++) id = parentOfGone?.(id);
+  return id;
+}
 
 /** Hands out each known post once. */
 class Pool {
@@ -49,15 +59,16 @@ class Pool {
   private readonly rank: Map<string, number>;
   private readonly left: Map<string, Linked>;
   private readonly replies = new Map<string | undefined, Linked[]>();
+  private readonly hasContext: boolean;
 
-  constructor(
-    posts: Linked[],
-    private readonly context?: Linked[],
-  ) {
+  constructor({ posts, context, parentOfGone }: Known) {
+    this.hasContext = Boolean(context);
     this.own = [...new Map(posts.map((post) => [post.id, post])).values()].sort((a, b) => newestFirst(a.id, b.id));
     this.rank = new Map(this.own.map(({ id }, i) => [id, i]));
     this.left = new Map([...(context ?? []), ...this.own].map((post) => [post.id, post]));
-    for (const post of this.left.values()) {
+    for (const known of this.left.values()) {
+      const post = { ...known, parent: nearestAbove(known, this.left, parentOfGone) };
+      this.left.set(post.id, post);
       if (post.parent) this.replies.set(post.parent, [...(this.replies.get(post.parent) ?? []), post]);
     }
   }
@@ -71,7 +82,7 @@ class Pool {
   }
 
   private isInReach(a: string, b: string) {
-    return Boolean(this.context) || Math.abs((this.rank.get(a) ?? 0) - (this.rank.get(b) ?? 0)) <= reach;
+    return this.hasContext || Math.abs((this.rank.get(a) ?? 0) - (this.rank.get(b) ?? 0)) <= reach;
   }
 
   /** Takes what is left of the posts above one, the topmost first. */
@@ -89,16 +100,6 @@ class Pool {
   }
 }
 
-/** Cuts posts where one does not answer the one before it, as after a deletion. */
-function chainsOf(posts: Linked[]) {
-  const chains: Linked[][] = [];
-  posts.forEach((post, i) => {
-    if (i === 0 || post.parent !== posts[i - 1]?.id) chains.push([]);
-    chains.at(-1)?.push(post);
-  });
-  return chains;
-}
-
 /** Folds what lies between the first post and the last ones, up to one that must stay in view. */
 function fold(ids: string[], mustStay: (id: string) => boolean) {
   const between = ids.slice(1, -shownAtEnd);
@@ -113,9 +114,10 @@ function fold(ids: string[], mustStay: (id: string) => boolean) {
  *
  * A thread that is being read keeps its posts and its place. It grows only by what its last author adds to it.
  */
-export function arrange({ posts, context, reading = [], unfolded }: Known): Thread[] {
-  const pool = new Pool(posts, context);
-  const held = reading.flatMap(({ at, ids }) => chainsOf(ids.flatMap((id) => pool.take(id) ?? [])).map((chain) => ({ at, chain })));
+export function arrange(known: Known): Thread[] {
+  const { reading = [], unfolded } = known;
+  const pool = new Pool(known);
+  const held = reading.map(({ at, ids }) => ({ at, chain: ids.flatMap((id) => pool.take(id) ?? []) }));
   for (const { at, chain } of held) {
     const last = chain.at(-1);
     if (last) chain.push(...pool.takeBelow(last, (reply) => reply.author === last.author && reply.id > at));
@@ -137,7 +139,7 @@ export function arrange({ posts, context, reading = [], unfolded }: Known): Thre
       const [first] = chain;
       if (!first) return [];
       if (first.repostOf && !pool.isOwn(first.repostOf)) pool.take(first.repostOf); // it is not repeated as context
-      const ids = [...pool.takeAbove(first), ...chain].map(({ id }) => id);
+      const ids = chain.flatMap((each) => [...pool.takeAbove(each), each]).map(({ id }) => id);
       for (const id of ids) placed.add(id);
       return { at, ids, folded: fold(ids, (id) => seen.has(id) || Boolean(unfolded?.has(id))) };
     });
