@@ -1,1 +1,0 @@
-import{Dr as e,di as t}from"./index-DHR56v50.js";function n(){let n=t(void 0);return async(t,r)=>{n.current?.text!==t&&(n.current={text:t,key:e()});let i=await r(n.current.key);return n.current=void 0,i}}export{n as t};

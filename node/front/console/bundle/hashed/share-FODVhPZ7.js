@@ -1,3 +1,0 @@
-import{$r as e,Gn as t,nr as n,q as r,rt as i,tr as a}from"./index-DHR56v50.js";function o(){let{query:o}=n.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return t(r,{title:e(`Share`),back:`/home`,children:t(`div`,{class:`inline-composer`,children:t(i,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>a(`/home`,{replace:!0})},s)})})}export{o as Share};
