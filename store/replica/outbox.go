@@ -30,7 +30,7 @@ type delivery struct {
 	batch   batch
 	size    int             // in bytes: an estimate while open, then the size of message
 	urgency urgency         // of its most urgent write
-	span    *watermark.Span // set before it is sealed, and ended when it is dropped
+	span    *watermark.Span // set before it is sealed; then guarded by outbox.mu
 
 	message []byte        // nil while open
 	sent    time.Time     // when it was sealed
@@ -39,6 +39,7 @@ type delivery struct {
 	mu          sync.Mutex
 	acked       map[p2p.NodeID]bool        // node that has it on disk -> whether that copy counts
 	copied      bool                       // at least one copy in acked counts
+	refusers    []p2p.NodeID               // peers that cannot store it now, and so serve none of its rows
 	hintHolders map[p2p.NodeID]holderState // asked to hold it for unreachable owners
 	progress    chan struct{}              // closed and replaced when copies may have changed
 	nudge       *time.Timer                // closes the first progress channel; nil once that is closed
@@ -161,6 +162,22 @@ func (d *delivery) hasAck(peer p2p.NodeID) bool {
 	return acked
 }
 
+// refused records that a peer cannot store the batch, and reports whether that is news.
+func (d *delivery) refused(by p2p.NodeID) (first bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if first = !slices.Contains(d.refusers, by); first {
+		d.refusers = append(d.refusers, by)
+	}
+	return first
+}
+
+func (d *delivery) wasRefusedBy(peer p2p.NodeID) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Contains(d.refusers, peer)
+}
+
 // outbox holds the batches that some reachable owner has not acknowledged.
 type outbox struct {
 	mu      sync.Mutex
@@ -241,9 +258,15 @@ func (o *outbox) dropLocked(d *delivery) {
 		return
 	}
 	delete(o.pending, d.batch.number)
-	d.span.End()
+	d.endSpan()
 	o.bytes -= d.size
 	o.signalFreed()
+}
+
+// endSpan stops the delivery from holding the watermarks back. The caller holds outbox.mu.
+func (d *delivery) endSpan() {
+	d.span.End()
+	d.span = nil
 }
 
 // signalFreed wakes the goroutines that wait for the window. The caller holds mu.
@@ -302,6 +325,10 @@ func (o *outbox) overdue(now time.Time, alive func(p2p.NodeID) bool) (late []*de
 			break
 		}
 		late = append(late, d)
+		mayServe := func(peer p2p.NodeID) bool { return !d.wasRefusedBy(peer) }
+		if !slices.ContainsFunc(d.outstanding(alive), mayServe) {
+			d.endSpan() // no reader can miss its rows
+		}
 	}
 	if len(o.order) == 0 {
 		return nil, 0

@@ -2,10 +2,13 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // runPusher sends batches again to the peers that have not acknowledged them in time. It
@@ -52,7 +55,27 @@ func (rep *replicator) pushAll(late []*delivery, pushes *sync.WaitGroup) {
 	}
 }
 
+// pushTo leaves the deliveries that the peer has refused before until last, since a failure ends the round.
 func (rep *replicator) pushTo(peer p2p.NodeID, deliveries []*delivery) {
+	var others, refused []*delivery
+	for _, d := range deliveries {
+		if d.wasRefusedBy(peer) {
+			refused = append(refused, d)
+		} else {
+			others = append(others, d)
+		}
+	}
+	err := rep.pushEach(peer, others)
+	if err == nil {
+		err = rep.pushEach(peer, refused)
+	}
+	if err != nil {
+		rep.senders.failed(peer, time.Now())
+		rep.log.Debug("push failed", "peer", peer.Short(), "error", err)
+	}
+}
+
+func (rep *replicator) pushEach(peer p2p.NodeID, deliveries []*delivery) error {
 	group, ctx := groupWithLimit(rep.ctx, pushers)
 	for _, d := range deliveries {
 		if ctx.Err() != nil {
@@ -60,10 +83,7 @@ func (rep *replicator) pushTo(peer p2p.NodeID, deliveries []*delivery) {
 		}
 		group.Go(func() error { return rep.push(ctx, d, peer) })
 	}
-	if err := group.Wait(); err != nil {
-		rep.senders.failed(peer, time.Now())
-		rep.log.Debug("push failed", "peer", peer.Short(), "error", err)
-	}
+	return group.Wait()
 }
 
 // beginPush marks a peer as being pushed to. It returns false if it already is.
@@ -92,10 +112,18 @@ func (rep *replicator) push(ctx context.Context, d *delivery, peer p2p.NodeID) e
 	rep.metrics.pushed.Inc()
 	began := time.Now()
 	reply, err := rep.net.links.Call(ctx, peer, protoPush, d.message)
-	if err != nil {
-		return localError(err)
+	if err = localError(err); isRefusal(err) && d.refused(peer) {
+		return nil // it may take the other batches
+	} else if err != nil {
+		return err
 	}
 	lags := len(reply) != 1 || reply[0] != ackCopy
 	rep.outbox.acked(d.batch.number, peer, lags, began, time.Now(), rep.net.alive)
 	return nil
+}
+
+// isRefusal reports whether a peer has answered that it cannot store a batch: it does not own a partition any more, or
+// not yet, or its disk is full. It must then catch up before it serves those rows.
+func isRefusal(err error) bool {
+	return errors.Is(err, wire.ErrNotServing) || errors.Is(err, store.ErrNoSpace)
 }

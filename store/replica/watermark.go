@@ -63,10 +63,10 @@ func (r *reporters) Peers() (peers []watermark.Peer) {
 	return peers
 }
 
-func (r *reporters) IsSteady() bool {
+func (r *reporters) ReachesAll() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.silent) == 0 && r.net.Steady()
+	return len(r.silent) == 0 && r.net.reachesAll()
 }
 
 func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {

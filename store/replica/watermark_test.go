@@ -110,3 +110,45 @@ func TestABusySourceIsAskedForItsWorkOnlyIfItsBatchesLackIt(t *testing.T) {
 		})
 	}
 }
+
+// readOwnWrites has the nodes write in turn for a second, and each writer wait for the watermark to pass its write.
+func readOwnWrites(c *cluster, nodes []*node) {
+	const writes = 200
+	var writers sync.WaitGroup
+	waits := make([]time.Duration, writes)
+	for i := range writes {
+		time.Sleep(time.Second / writes)
+		n, ctx := nodes[i%len(nodes)], c.t.Context()
+		writers.Go(func() {
+			if _, err := n.store.Write(ctx, put(key(i*997%(1<<16), "row"), "new")); err != nil {
+				c.t.Errorf("write on %s: %v", n.id, err)
+			}
+			written := time.Now()
+			n.store.Watermarks().Await(ctx, watermark.Posts, written, true)
+			waits[i] = time.Since(written)
+		})
+	}
+	writers.Wait()
+	if longest := slices.Max(waits); longest > time.Second {
+		c.t.Errorf("a reader has waited %s for its own write", longest)
+	}
+}
+
+// Its disk is slow, so it still has batches to apply when it ceases to own their partitions.
+func TestALeavingNodeDoesNotHoldTheWatermarkBack(t *testing.T) {
+	simulate(t, 5, lan, func(c *cluster) {
+		leaver := c.nodes[id(4)]
+		leaver.db.Slow(20 * time.Millisecond)
+		if err := leaver.store.Leave(); err != nil {
+			c.t.Fatal(err)
+		}
+		readOwnWrites(c, c.running()[:4])
+	})
+}
+
+func TestAnOwnerWithAFullDiskDoesNotHoldTheWatermarkBack(t *testing.T) {
+	simulate(t, 3, lan, func(c *cluster) {
+		c.nodes[id(2)].db.Fill(true)
+		readOwnWrites(c, c.running()[:2])
+	})
+}

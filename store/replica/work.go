@@ -140,12 +140,12 @@ func (w *remoteBatch) parts() []func(*engineBatch) error {
 
 func (w *remoteBatch) finish(err error) {
 	if err == nil && !w.whole {
-		err = errNotMine
+		err = wire.ErrNotServing
 	}
 	w.done(err)
 }
 
-var errNotMine = errors.New("replica: the batch holds partitions that this node does not store")
+var errNotMine = errors.New("replica: this node does not store the partition")
 
 // page is one page of catch-up: the rows touched by dots that this node missed, in the
 // state that an owner has, with that owner's causal context.

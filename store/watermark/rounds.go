@@ -34,8 +34,8 @@ type Peer struct {
 type Cluster interface {
 	// Peers returns all that are reachable.
 	Peers() []Peer
-	// IsSteady reports whether Peers lacks no member, and no node has joined, left or returned lately.
-	IsSteady() bool
+	// ReachesAll reports whether Peers lacks no member.
+	ReachesAll() bool
 	// Ask calls a peer's Tracker.Report, with a time limit. When it succeeds, this node's caches must have all that
 	// the peer had committed when it reported.
 	Ask(ctx context.Context, peer p2p.NodeID, since int64) (Report, error)
@@ -98,7 +98,7 @@ func (w *Watermarks) Run(ctx context.Context, cluster Cluster) {
 		case <-due:
 		}
 		peers := cluster.Peers()
-		w.advance(peers, w.ask(ctx, cluster, w.plan(peers)), cluster.IsSteady())
+		w.advance(peers, w.ask(ctx, cluster, w.plan(peers)), cluster.ReachesAll())
 	}
 }
 
@@ -213,7 +213,7 @@ func (w *Watermarks) ask(ctx context.Context, cluster Cluster, peers []Peer) rou
 
 // advance raises the watermarks as far as the reports allow, and releases the readers. It leaves out the peers that
 // have failed to answer in the round.
-func (w *Watermarks) advance(peers []Peer, last round, steady bool) {
+func (w *Watermarks) advance(peers []Peer, last round, reachesAll bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	maps.DeleteFunc(w.peers, func(_ p2p.NodeID, p *peer) bool { return time.Since(p.heard) > Horizon })
@@ -238,7 +238,7 @@ func (w *Watermarks) advance(peers []Peer, last round, steady bool) {
 	for d, mark := range all.marks(at) {
 		w.raise(Depth(d), time.UnixMicro(mark))
 	}
-	w.lastRound, w.alone, w.steady = later(w.lastRound, heard), len(peers) == 0, steady
+	w.lastRound, w.alone, w.reachesAll = later(w.lastRound, heard), len(peers) == 0, reachesAll
 	for r := range w.waiting {
 		if !w.marks[r.depth].Before(r.mark) {
 			close(r.passed)

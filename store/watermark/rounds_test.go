@@ -56,7 +56,7 @@ func (s *scene) Peers() (peers []Peer) {
 	return peers
 }
 
-func (s *scene) IsSteady() bool { return !s.lacksMember.Load() }
+func (s *scene) ReachesAll() bool { return !s.lacksMember.Load() }
 
 func (s *scene) Ask(_ context.Context, peer p2p.NodeID, since int64) (Report, error) {
 	i := int(peer[0] - '0')

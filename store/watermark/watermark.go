@@ -21,7 +21,7 @@ const (
 
 const (
 	// A reader waits for at most shortWait, or for longWait if no round is recent. One that requires an item waits
-	// until maxHeldBack if the cluster is steady, and otherwise for longWait.
+	// for longWait during a failure, and otherwise until maxHeldBack.
 	shortWait, longWait = 250 * time.Millisecond, 2 * time.Second
 	// maxHeldBack is the age at which a reader gets an item that it requires. It is less than the Horizon, because a
 	// request has only ten seconds, and must still read its page.
@@ -47,7 +47,7 @@ type Watermarks struct {
 	lastRound  time.Time // when all peers had last been asked or heard from; monotonic, like lastWanted
 	lastWanted time.Time
 	alone, far bool // in the last round
-	steady     bool // after the last round
+	reachesAll bool // after the last round
 }
 
 // reader waits for a watermark.
@@ -142,7 +142,7 @@ func (w *Watermarks) keepsWaiting(r *reader, waited time.Duration, required bool
 	if waited < longWait {
 		return isWaiting && (lacksRound || holdsBack)
 	}
-	return isWaiting && holdsBack && w.steady // otherwise the work may be waiting for a node that is gone
+	return isWaiting && holdsBack && w.reachesAll // during a failure, polling can miss items anyway
 }
 
 // want tells Run that a reader needs a watermark. It returns nil if the reader should not wait.
