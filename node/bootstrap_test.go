@@ -1,8 +1,10 @@
 package node_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -24,10 +26,15 @@ import (
 	"grapevine/testnet/testenv"
 )
 
+func operatorOf(t *testing.T, r config.Ready) *client.Client {
+	secret := testenv.Must(given(t, t.TempDir(), "").FindSecret())
+	return client.New("http://"+r.HTTP, client.WithToken(secret.OperatorToken()))
+}
+
 // clusterOf returns the id of the cluster that a node is in, once it is ready.
 func clusterOf(t *testing.T, r config.Ready) string {
 	t.Helper()
-	c := client.New("http://"+r.HTTP, client.WithToken(testenv.Must(given(t, t.TempDir(), "").FindSecret()).OperatorToken()))
+	c := operatorOf(t, r)
 	defer c.Close()
 	within(t, "it is ready", func() error { return c.Ready(t.Context()) })
 	ring, err := c.Ring(t.Context())
@@ -67,7 +74,7 @@ func TestNodesStartedTogetherFormOneCluster(t *testing.T) {
 	}
 }
 
-// launch starts a node, which sends on served once it serves.
+// launch starts a node, which sends on served once it serves. Like the command, it restarts one that asks for it.
 func launch(t *testing.T, cfg config.Config, served chan<- config.Ready) {
 	t.Helper()
 	cfg.OnReady = func(r config.Ready) { served <- r }
@@ -77,7 +84,15 @@ func launch(t *testing.T, cfg config.Config, served chan<- config.Ready) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- m.Run(ctx) }()
+	go func() {
+		err := m.Run(ctx)
+		if errors.Is(err, node.ErrRestart) {
+			if m, err = node.New(ctx, cfg, slog.New(slog.DiscardHandler)); err == nil {
+				err = m.Run(ctx)
+			}
+		}
+		ended <- err
+	}()
 	t.Cleanup(func() {
 		cancel()
 		if err := <-ended; err != nil {
@@ -93,10 +108,23 @@ func TestNewNodeAtMembersAddressJoinsWithoutJoinFlag(t *testing.T) {
 	t.Run("a member that is lost with its disk", func(t *testing.T) {
 		realnode.Start(t, given(t, t.TempDir(), lost, first.Gossip))
 	})
-	second := realnode.Start(t, given(t, t.TempDir(), lost))
-	if a, b := clusterOf(t, first), clusterOf(t, second); a != b {
-		t.Errorf("there are two clusters, %s and %s", a, b)
-	}
+	// If the cluster calls late, the node first founds its own, and then serves a second time.
+	served, want := make(chan config.Ready, 2), clusterOf(t, first)
+	launch(t, given(t, t.TempDir(), lost), served)
+	var second config.Ready
+	within(t, "it is in the cluster", func() error {
+		select {
+		case second = <-served:
+		default:
+		}
+		c := operatorOf(t, second)
+		defer c.Close()
+		ring, err := c.Ring(t.Context())
+		if err == nil && ring.Cluster != want {
+			err = fmt.Errorf("there are two clusters, %s and %s", want, ring.Cluster)
+		}
+		return cmp.Or(err, c.Ready(t.Context()))
+	})
 }
 
 func TestStatusSuggestsJoinAddressAfterNodesMove(t *testing.T) {
