@@ -22,6 +22,7 @@ type watermarkRequest struct {
 type watermarkReply struct {
 	Report  watermark.Report `cbor:"1,keyasint"`
 	Changes stream.Part      `cbor:"2,keyasint"`
+	Epoch   uint64           `cbor:"3,keyasint,omitempty"` // of the change stream; the previous release sends none
 }
 
 // Watermarks returns the watermarks of lists. They count on fan-out to call TakeLogged.
@@ -31,7 +32,8 @@ func (cs *changeStream) handleWatermark(
 	_ context.Context, _ p2p.NodeID, request watermarkRequest,
 ) (watermarkReply, error) {
 	report := cs.watermarks.Report(request.Since) // first, so that the changes include all that it reports as done
-	return watermarkReply{report, cs.publisher.After(request.Position)}, nil
+	changes, epoch := cs.publisher.After(request.Position)
+	return watermarkReply{report, changes, epoch}, nil
 }
 
 // silenceTime is how long a peer that has not sent its report in time, or is not serving, is not asked.
@@ -73,10 +75,9 @@ func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (wate
 	var reply watermarkReply
 	began, request := time.Now(), watermarkRequest{since, r.subscriber.Position(peer)}
 	err := r.net.attempt(ctx, peer, protoWatermark, request, &reply)
-	if err == nil && r.subscriber.Follows(peer) {
-		_, err = r.subscriber.HandleDeliver(ctx, peer, reply.Changes)
-	}
-	if err != nil && (time.Since(began) >= readAttempt || errors.Is(err, wire.ErrNotServing)) {
+	if err == nil {
+		r.subscriber.CatchUp(peer, reply.Changes, reply.Epoch)
+	} else if time.Since(began) >= readAttempt || errors.Is(err, wire.ErrNotServing) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.silent[peer] = time.Now()

@@ -155,6 +155,17 @@ func (pub *Publisher) withdraw(p store.Partition) {
 	pub.nextEpoch()
 }
 
+// withdrawUnserved withdraws the partitions that this node no longer serves, and those that nobody asks for. The
+// caller holds mu.
+func (pub *Publisher) withdrawUnserved() {
+	now := time.Now()
+	for p, published := range pub.partitions {
+		if !pub.node.Offers(p) || now.Sub(published.asked) > idleTime {
+			pub.withdraw(p)
+		}
+	}
+}
+
 // nextEpoch stops the extension of all current leases. The caller holds mu.
 func (pub *Publisher) nextEpoch() {
 	pub.epoch++
@@ -180,11 +191,13 @@ func (pub *Publisher) after(log, position uint64) Part {
 	return pub.since(position)
 }
 
-// After returns what a subscriber at a position lacks.
-func (pub *Publisher) After(at Position) Part {
+// After returns what a subscriber at a position lacks. That has all the changes of its partitions only if its lease
+// is of the returned epoch.
+func (pub *Publisher) After(at Position) (part Part, epoch uint64) {
 	pub.mu.Lock()
 	defer pub.mu.Unlock()
-	return pub.after(at.Log, at.Next)
+	pub.withdrawUnserved()
+	return pub.after(at.Log, at.Next), pub.epoch
 }
 
 // run publishes batches until the log has no more. Subscribers recover a lost one by a renewal.
@@ -250,12 +263,8 @@ func (pub *Publisher) interval() time.Duration {
 func (pub *Publisher) nextBatch() Batch {
 	pub.mu.Lock()
 	defer pub.mu.Unlock()
+	pub.withdrawUnserved()
 	now := time.Now()
-	for p, published := range pub.partitions {
-		if !pub.node.Offers(p) || now.Sub(published.asked) > idleTime {
-			pub.withdraw(p)
-		}
-	}
 	for _, l := range pub.leases {
 		if !now.After(l.extend) {
 			l.end = now.Add(LeaseTime)

@@ -47,6 +47,20 @@ func (s *Subscriber) HandleDeliver(_ context.Context, node p2p.NodeID, part Part
 	return none, nil
 }
 
+// CatchUp applies the result of a source's Publisher.After. If the cache may still lack changes, it is not used until
+// a renewal has shown which.
+func (s *Subscriber) CatchUp(node p2p.NodeID, part Part, epoch uint64) {
+	if !s.Follows(node) {
+		return
+	}
+	from := s.source(node)
+	from.applying.Lock()
+	defer from.applying.Unlock()
+	if !s.applyLocked(from, part) || epoch > from.renewed.Epoch {
+		from.after.Store(s.clock.Load())
+	}
+}
+
 // apply applies the new records in a part, and reports whether the part continues the log. Parts arrive
 // by gossip and in replies, so they may overlap or arrive out of order.
 func (s *Subscriber) apply(from *source, part Part) bool {
