@@ -83,6 +83,7 @@ type Node struct {
 
 	invalidators callbacks[[]store.Key]
 	listeners    callbacks[store.Event]
+	standIns     callbacks[store.Partition]
 	hasStore     atomic.Bool
 	stopping     atomic.Bool
 	draining     atomic.Bool // not ready, but still serving

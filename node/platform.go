@@ -101,6 +101,7 @@ func (n *Node) startFanout() error {
 		}),
 		Logger: n.log, Metrics: n.metrics,
 	})
+	n.standIns.add(n.fanout.StandIn)
 	if err := progress.listen(n.deps.Broadcaster, n.fanout.Done); err != nil {
 		return err
 	}

@@ -148,9 +148,10 @@ type Worker struct {
 	backlog      *backlog
 	queues       map[laneID]*lane
 	waiting      map[store.Partition]*watch
-	deferred     []*item      // items with tombstones or postponed keys, by due time
-	finished     []store.Seen // to be announced
-	announceable int          // length of finished at the last tick
+	refused      map[store.Partition]time.Time // when the leader last could not store a write
+	deferred     []*item                       // items with tombstones or postponed keys, by due time
+	finished     []store.Seen                  // to be announced
+	announceable int                           // length of finished at the last tick
 }
 
 // New returns a worker. Run starts it.
@@ -163,6 +164,7 @@ func New(cfg Config) *Worker {
 		backlog:         newBacklog(),
 		queues:          map[laneID]*lane{},
 		waiting:         map[store.Partition]*watch{},
+		refused:         map[store.Partition]time.Time{},
 	}
 	w.metrics = newMetrics(cfg.Metrics, w.Pending)
 	w.out = newOutbox(cfg, w.metrics)

@@ -99,15 +99,46 @@ func (w *Worker) assign(ctx context.Context, it *item, span *watermark.Span) {
 	case w.cfg.Hinted(p):
 		w.backlog.finish(it)
 	case it.everywhere || w.cfg.Leads(p):
-		if id := laneOf(it); !id.departure && (w.queues[id] == nil || !w.queues[id].failing) {
-			it.span = span.Share()
-		}
+		w.holdWatermarks(it, span)
 		w.enqueue(ctx, it)
+	case w.standsIn(p, it.read):
+		w.holdWatermarks(it, span)
+		w.takeOverItem(ctx, it)
 	case it.read.Sub(w.backlog.announced.when(it.seen)) < w.cfg.TakeOver/2 && w.cfg.Steady():
 		w.backlog.finish(it) // this node is just busy, and checking would add to its load
 	default:
 		w.watch(p, it.read).add(it)
 	}
+}
+
+// holdWatermarks keeps the watermarks below an item's consequences, unless those may take long. The caller holds w.mu.
+func (w *Worker) holdWatermarks(it *item, span *watermark.Span) {
+	id := laneOf(it)
+	if isFailing := w.queues[id] != nil && w.queues[id].failing; it.span == nil && !id.departure && !isFailing {
+		it.span = span.Share()
+	}
+}
+
+// StandIn tells the worker that a partition's leader could not store a write, and so will not process it. For the
+// next Config.TakeOver, this node takes over the partition's changes without waiting.
+func (w *Worker) StandIn(p store.Partition) {
+	span := w.cfg.Work.Begin(watermark.Deriving)
+	defer span.End()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.refused[p] = time.Now()
+	if watched := w.waiting[p]; watched != nil {
+		for _, it := range watched.items {
+			if !it.done {
+				w.holdWatermarks(it, span)
+			}
+		}
+	}
+}
+
+// standsIn is called with w.mu held.
+func (w *Worker) standsIn(p store.Partition, now time.Time) bool {
+	return now.Sub(w.refused[p]) < w.cfg.TakeOver
 }
 
 func (w *Worker) watch(p store.Partition, now time.Time) *watch {
@@ -153,17 +184,15 @@ func (w *Worker) Done(done []store.Seen) {
 }
 
 // takeOver enqueues items that others left undone: all items of partitions that this node
-// now leads, and overdue ones.
+// now leads or stands in for, and overdue ones.
 func (w *Worker) takeOver(ctx context.Context, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for p, watched := range w.waiting {
-		leads := w.cfg.Leads(p)
+		takesAll := w.cfg.Leads(p) || w.standsIn(p, now)
 		watched.items = slices.DeleteFunc(watched.items, func(it *item) bool {
-			if !it.done && (leads || watched.overdue(it, w.cfg.TakeOver, now)) {
-				it.takenOver = true
-				w.metrics.takenOver.Inc()
-				w.enqueue(ctx, it)
+			if !it.done && (takesAll || watched.overdue(it, w.cfg.TakeOver, now)) {
+				w.takeOverItem(ctx, it)
 				return true
 			}
 			return it.done
@@ -172,6 +201,13 @@ func (w *Worker) takeOver(ctx context.Context, now time.Time) {
 			delete(w.waiting, p)
 		}
 	}
+}
+
+// takeOverItem is called with w.mu held.
+func (w *Worker) takeOverItem(ctx context.Context, it *item) {
+	it.takenOver = true
+	w.metrics.takenOver.Inc()
+	w.enqueue(ctx, it)
 }
 
 // resume enqueues the deferred items that are due. Until then, the rows that record a deletion reach

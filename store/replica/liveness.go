@@ -12,14 +12,16 @@ import (
 )
 
 // Leads reports whether this node is the first reachable owner of a partition.
-func (nw *network) Leads(p store.Partition) bool {
+func (nw *network) Leads(p store.Partition) bool { return nw.isLeader(nw.cfg.Self, p) }
+
+func (nw *network) isLeader(node p2p.NodeID, p store.Partition) bool {
 	place := nw.placement.Load()
 	if place == nil {
 		return false
 	}
 	owners := place.ring.Owners(p)
 	i := slices.IndexFunc(owners, nw.alive)
-	return i >= 0 && owners[i] == nw.cfg.Self
+	return i >= 0 && owners[i] == node
 }
 
 // steadyAfter is how long catching up may take to begin once a peer becomes reachable.

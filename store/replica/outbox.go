@@ -162,14 +162,11 @@ func (d *delivery) hasAck(peer p2p.NodeID) bool {
 	return acked
 }
 
-// refused records that a peer cannot store the batch, and reports whether that is news.
-func (d *delivery) refused(by p2p.NodeID) (first bool) {
+// refused records that a peer cannot store the batch.
+func (d *delivery) refused(by p2p.NodeID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if first = !slices.Contains(d.refusers, by); first {
-		d.refusers = append(d.refusers, by)
-	}
-	return first
+	d.refusers = append(d.refusers, by)
 }
 
 func (d *delivery) wasRefusedBy(peer p2p.NodeID) bool {

@@ -112,7 +112,8 @@ func (rep *replicator) push(ctx context.Context, d *delivery, peer p2p.NodeID) e
 	rep.metrics.pushed.Inc()
 	began := time.Now()
 	reply, err := rep.net.links.Call(ctx, peer, protoPush, d.message)
-	if err = localError(err); isRefusal(err) && d.refused(peer) {
+	if err = localError(err); isRefusal(err) && !d.wasRefusedBy(peer) {
+		rep.noteRefusal(d, peer)
 		return nil // it may take the other batches
 	} else if err != nil {
 		return err
@@ -126,4 +127,14 @@ func (rep *replicator) push(ctx context.Context, d *delivery, peer p2p.NodeID) e
 // not yet, or its disk is full. It must then catch up before it serves those rows.
 func isRefusal(err error) bool {
 	return errors.Is(err, wire.ErrNotServing) || errors.Is(err, store.ErrNoSpace)
+}
+
+// noteRefusal lets the watermarks pass a delivery without a peer. Fan-out must first take on what that peer would do.
+func (rep *replicator) noteRefusal(d *delivery, peer p2p.NodeID) {
+	for _, delta := range must(decodeBatch(d.message, rep.partitionOf)).deltas { // this node has encoded it
+		if rep.net.isLeader(peer, delta.partition) {
+			rep.cfg.LeaderRefused(delta.partition)
+		}
+	}
+	d.refused(peer)
 }
