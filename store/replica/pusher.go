@@ -112,10 +112,11 @@ func (rep *replicator) push(ctx context.Context, d *delivery, peer p2p.NodeID) e
 	rep.metrics.pushed.Inc()
 	began := time.Now()
 	reply, err := rep.net.links.Call(ctx, peer, protoPush, d.message)
-	if err = localError(err); isRefusal(err) && !d.wasRefusedBy(peer) {
-		rep.noteRefusal(d, peer)
-		return nil // it may take the other batches
-	} else if err != nil {
+	err = localError(err)
+	if isRefusal(err) && !d.wasRefusedBy(peer) {
+		return rep.noteRefusal(d, peer) // the round goes on, since the peer may take other batches
+	}
+	if err != nil {
 		return err
 	}
 	lags := len(reply) != 1 || reply[0] != ackCopy
@@ -130,11 +131,16 @@ func isRefusal(err error) bool {
 }
 
 // noteRefusal lets the watermarks pass a delivery without a peer. Fan-out must first take on what that peer would do.
-func (rep *replicator) noteRefusal(d *delivery, peer p2p.NodeID) {
-	for _, delta := range must(decodeBatch(d.message, rep.partitionOf)).deltas { // this node has encoded it
+func (rep *replicator) noteRefusal(d *delivery, peer p2p.NodeID) error {
+	b, err := decodeBatch(d.message, rep.partitionOf)
+	if err != nil {
+		return err
+	}
+	for _, delta := range b.deltas {
 		if rep.net.isLeader(peer, delta.partition) {
 			rep.cfg.LeaderRefused(delta.partition)
 		}
 	}
 	d.refused(peer)
+	return nil
 }
