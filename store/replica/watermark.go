@@ -65,10 +65,11 @@ func (r *reporters) Peers() (peers []watermark.Peer) {
 	return peers
 }
 
+// ReachesAll does not count on nodes of the previous release, which let a refused batch hold the watermark back.
 func (r *reporters) ReachesAll() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.silent) == 0 && r.net.reachesAll()
+	return len(r.silent) == 0 && r.net.reachesAll() && r.cfg.Finalized()
 }
 
 func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {

@@ -152,3 +152,15 @@ func TestAnOwnerWithAFullDiskDoesNotHoldTheWatermarkBack(t *testing.T) {
 		readOwnWrites(c, c.running()[:2])
 	})
 }
+
+func TestAReaderWaitsOnlyBrieflyForStalledWorkUntilAnUpgradeIsFinalized(t *testing.T) {
+	simulate(t, 3, lan, func(c *cluster) {
+		c.upgrading.Store(id(0))
+		defer c.on(id(1)).Watermarks().Begin(watermark.Replicating).End()
+		began := time.Now()
+		c.on(id(0)).Watermarks().Await(c.t.Context(), watermark.Posts, began, true)
+		if waited := time.Since(began); waited < time.Second || waited > 3*time.Second {
+			c.t.Errorf("the reader has waited for %s", waited)
+		}
+	})
+}

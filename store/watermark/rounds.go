@@ -34,7 +34,7 @@ type Peer struct {
 type Cluster interface {
 	// Peers returns all that are reachable.
 	Peers() []Peer
-	// ReachesAll reports whether Peers lacks no member.
+	// ReachesAll reports whether Peers lacks no member, and all report only work that is worth a long wait.
 	ReachesAll() bool
 	// Ask calls a peer's Tracker.Report, with a time limit. When it succeeds, this node's caches must have all that
 	// the peer had committed when it reported.
