@@ -148,7 +148,7 @@ type Worker struct {
 	backlog      *backlog
 	queues       map[laneID]*lane
 	waiting      map[store.Partition]*watch
-	refused      map[store.Partition]time.Time // when the leader last could not store a write
+	standingIn   map[store.Partition]time.Time // when StandIn was last called
 	deferred     []*item                       // items with tombstones or postponed keys, by due time
 	finished     []store.Seen                  // to be announced
 	announceable int                           // length of finished at the last tick
@@ -164,7 +164,7 @@ func New(cfg Config) *Worker {
 		backlog:         newBacklog(),
 		queues:          map[laneID]*lane{},
 		waiting:         map[store.Partition]*watch{},
-		refused:         map[store.Partition]time.Time{},
+		standingIn:      map[store.Partition]time.Time{},
 	}
 	w.metrics = newMetrics(cfg.Metrics, w.Pending)
 	w.out = newOutbox(cfg, w.metrics)

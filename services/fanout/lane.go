@@ -119,14 +119,14 @@ func (w *Worker) holdWatermarks(it *item, span *watermark.Span) {
 	}
 }
 
-// StandIn tells the worker that a partition's leader could not store a write, and so will not process it. For the
+// StandIn tells the worker that a partition's leader cannot process a write: it refused it, or is catching up. For the
 // next Config.TakeOver, this node takes over the partition's changes without waiting.
 func (w *Worker) StandIn(p store.Partition) {
 	span := w.cfg.Work.Begin(watermark.Deriving)
 	defer span.End()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.refused[p] = time.Now()
+	w.standingIn[p] = time.Now()
 	if watched := w.waiting[p]; watched != nil {
 		for _, it := range watched.items {
 			if !it.done {
@@ -138,7 +138,7 @@ func (w *Worker) StandIn(p store.Partition) {
 
 // standsIn is called with w.mu held.
 func (w *Worker) standsIn(p store.Partition, now time.Time) bool {
-	return now.Sub(w.refused[p]) < w.cfg.TakeOver
+	return now.Sub(w.standingIn[p]) < w.cfg.TakeOver
 }
 
 func (w *Worker) watch(p store.Partition, now time.Time) *watch {

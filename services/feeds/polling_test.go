@@ -1,12 +1,18 @@
 package feeds_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"grapevine/node"
+	"grapevine/node/config"
+	"grapevine/p2p"
 	"grapevine/services/platform/schema"
 	"grapevine/testnet/simcluster"
 )
@@ -46,6 +52,40 @@ func followingPollers(s *simcluster.Simulation, authors []*simcluster.Account) (
 	return pollers, text
 }
 
+// pollThrough has authors post on node 0 while apps poll, and runs an event in the middle. No app may miss an item.
+func pollThrough(s *simcluster.Simulation, authors []*simcluster.Account, event func()) {
+	const busyRounds, quietRounds = 30, 20
+	pollers, text := followingPollers(s, authors)
+	s.Settle()
+	posts := 0
+	for i := range busyRounds + quietRounds {
+		if i == busyRounds/3 {
+			event()
+		}
+		for _, a := range authors {
+			if i < busyRounds {
+				s.Post(0, a, text)
+				posts++
+			}
+		}
+		time.Sleep(100 * time.Millisecond)
+		for _, p := range pollers {
+			p.poll(s)
+		}
+	}
+	for _, p := range pollers {
+		if p.shown != posts {
+			s.T.Errorf("%s has shown %d of %d items", p.path, p.shown, posts)
+		}
+	}
+}
+
+// threeAuthors returns accounts of which the first is not stored on node 0.
+func threeAuthors(s *simcluster.Simulation) []*simcluster.Account {
+	far := signUpWhere(s, "far", func(owns func(int) bool) bool { return !owns(0) })
+	return []*simcluster.Account{far, s.SignUp(0, "ada"), s.SignUp(0, "bob")}
+}
+
 // Such a node is still reachable, and still reports its work. But it publishes no changes, and if it is full, it
 // derives nothing from them.
 func TestPollingMissesNothingWhenANodeStopsServingItsPartitions(t *testing.T) {
@@ -57,39 +97,63 @@ func TestPollingMissesNothingWhenANodeStopsServingItsPartitions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
-				const busyRounds, quietRounds = 20, 20
-				far := signUpWhere(s, "far", func(owns func(int) bool) bool { return !owns(0) })
-				authors := []*simcluster.Account{far, s.SignUp(0, "ada"), s.SignUp(0, "bob")}
-				pollers, text := followingPollers(s, authors)
+				authors := threeAuthors(s)
+				pollThrough(s, authors, func() { stop(s.Nodes[leaderOf(s, authors[0])]) })
+			})
+		})
+	}
+}
+
+// slowTransport makes a node slow in some steps of its return.
+type slowTransport struct {
+	p2p.Transport
+	toStart, toCatchUp, toWrite time.Duration
+}
+
+func (t slowTransport) Handle(protocol string, h p2p.Handler) {
+	if strings.HasPrefix(protocol, "replica/watermark") {
+		time.Sleep(t.toStart)
+	}
+	t.Transport.Handle(protocol, h)
+}
+
+func (t slowTransport) Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte) ([]byte, error) {
+	switch {
+	case strings.HasPrefix(protocol, "replica/sync"):
+		time.Sleep(t.toCatchUp)
+	case strings.HasPrefix(protocol, "replica/write"):
+		time.Sleep(t.toWrite)
+	}
+	return t.Transport.Call(ctx, to, protocol, request)
+}
+
+// It leads its partitions as soon as it is reachable, which is before it reports its work or can derive anything.
+func TestPollingMissesNothingWhenANodeReturns(t *testing.T) {
+	t.Parallel()
+	for name, slow := range map[string]slowTransport{
+		"it is slow to catch up":                 {toCatchUp: 900 * time.Millisecond},
+		"it is slow to start, and then to write": {toStart: 500 * time.Millisecond, toWrite: 400 * time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+				authors := threeAuthors(s)
+				leader := leaderOf(s, authors[0])
+				s.Crash(leader)
 				s.Settle()
-				posts := 0
-				for i := range busyRounds + quietRounds {
-					if i == busyRounds/2 {
-						stop(leaderOf(s, far))
-					}
-					for _, a := range authors {
-						if i < busyRounds {
-							s.Post(0, a, text)
-							posts++
-						}
-					}
-					time.Sleep(100 * time.Millisecond)
-					for _, p := range pollers {
-						p.poll(s)
-					}
+				s.Configure = func(_ *config.Config, deps *node.Deps) {
+					slow.Transport, deps.Transport = deps.Transport, &slow
 				}
-				for _, p := range pollers {
-					if p.shown != posts {
-						s.T.Errorf("%s has shown %d of %d items", p.path, p.shown, posts)
-					}
-				}
+				var starting sync.WaitGroup
+				defer starting.Wait()
+				pollThrough(s, authors, func() { starting.Go(func() { s.Start(leader) }) })
 			})
 		})
 	}
 }
 
 // leaderOf returns the first owner of an account's partition.
-func leaderOf(s *simcluster.Simulation, a *simcluster.Account) *simcluster.Node {
+func leaderOf(s *simcluster.Simulation, a *simcluster.Account) int {
 	p := s.Nodes[0].Store().Ring().PartitionOf(schema.User(a.ID).Slot)
-	return s.Nodes[slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Store().Leads(p) })]
+	return slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Store().Leads(p) })
 }

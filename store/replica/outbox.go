@@ -272,20 +272,21 @@ func (o *outbox) signalFreed() {
 	o.freed = make(chan struct{})
 }
 
-// acked records a peer's acknowledgement. The copy counts unless the peer lags. If all
-// reachable peers have the batch, its delivery is dropped.
-//
-// If the peer answers a push, pushed is when that began. The wait before it must not count as
-// latency, or every lost message would lengthen the timeout for the next one.
-func (o *outbox) acked(number uint64, from p2p.NodeID, lags bool, pushed, now time.Time, alive func(p2p.NodeID) bool) {
+// noteLatency records how long an acknowledgement has taken. It returns its delivery, unless that is complete, or was
+// not sent yet, so that no peer can have it.
+func (o *outbox) noteLatency(number uint64, pushed, now time.Time) *delivery {
 	o.mu.Lock()
+	defer o.mu.Unlock()
 	d := o.pending[number]
-	if d == nil || d.message == nil { // completed, or not sent yet, so that no peer can have it
-		o.mu.Unlock()
-		return
+	if d == nil || d.message == nil {
+		return nil
 	}
 	o.latency += (now.Sub(cmp.Or(pushed, d.sent)) - o.latency) / 16
-	o.mu.Unlock()
+	return d
+}
+
+// acked records that a peer has a delivery, which is dropped once all reachable peers have it.
+func (o *outbox) acked(d *delivery, from p2p.NodeID, lags bool, now time.Time, alive func(p2p.NodeID) bool) {
 	expected := d.set.fastest.Load()
 	first, done := d.ack(from, !lags), len(d.outstanding(alive)) == 0
 	if first && o.isSlow(from) {

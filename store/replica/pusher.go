@@ -114,33 +114,19 @@ func (rep *replicator) push(ctx context.Context, d *delivery, peer p2p.NodeID) e
 	reply, err := rep.net.links.Call(ctx, peer, protoPush, d.message)
 	err = localError(err)
 	if isRefusal(err) && !d.wasRefusedBy(peer) {
-		return rep.noteRefusal(d, peer) // the round goes on, since the peer may take other batches
+		err = rep.standInFor(peer, d)
+		d.refused(peer)
+		return err // without the refusal, so the round goes on: the peer may take other batches
 	}
 	if err != nil {
 		return err
 	}
 	lags := len(reply) != 1 || reply[0] != ackCopy
-	rep.outbox.acked(d.batch.number, peer, lags, began, time.Now(), rep.net.alive)
-	return nil
+	return rep.acked(d.batch.number, peer, lags, began, time.Now())
 }
 
 // isRefusal reports whether a peer has answered that it cannot store a batch: it does not own a partition any more, or
 // not yet, or its disk is full. It must then catch up before it serves those rows.
 func isRefusal(err error) bool {
 	return errors.Is(err, wire.ErrNotServing) || errors.Is(err, store.ErrNoSpace)
-}
-
-// noteRefusal lets the watermarks pass a delivery without a peer. Fan-out must first take on what that peer would do.
-func (rep *replicator) noteRefusal(d *delivery, peer p2p.NodeID) error {
-	b, err := decodeBatch(d.message, rep.partitionOf)
-	if err != nil {
-		return err
-	}
-	for _, delta := range b.deltas {
-		if rep.net.isLeader(peer, delta.partition) {
-			rep.cfg.LeaderRefused(delta.partition)
-		}
-	}
-	d.refused(peer)
-	return nil
 }

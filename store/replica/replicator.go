@@ -108,9 +108,44 @@ func (rep *replicator) handleAck(_ context.Context, from p2p.NodeID, message []b
 		rep.senders.flush(from)
 	}
 	for message = message[1:]; len(message) > 0; message = message[8:] {
-		rep.outbox.acked(binary.BigEndian.Uint64(message), from, lags, time.Time{}, now, rep.net.alive)
+		if err := rep.acked(binary.BigEndian.Uint64(message), from, lags, time.Time{}, now); err != nil {
+			return nil, err
+		}
 	}
 	return nil, nil
+}
+
+// acked records a peer's acknowledgement. The copy counts unless the peer lags.
+//
+// If the peer answers a push, pushed is when that began. The wait before it must not count as
+// latency, or every lost message would lengthen the timeout for the next one.
+func (rep *replicator) acked(number uint64, from p2p.NodeID, lags bool, pushed, now time.Time) error {
+	d := rep.outbox.noteLatency(number, pushed, now)
+	if d == nil {
+		return nil
+	}
+	if lags { // it has the batch, but derives nothing from it yet
+		if err := rep.standInFor(from, d); err != nil {
+			return err
+		}
+	}
+	rep.outbox.acked(d, from, lags, now, rep.net.alive)
+	return nil
+}
+
+// standInFor has this node's fan-out take on the partitions of a delivery that a peer leads. That must happen before
+// the watermarks can pass the delivery.
+func (rep *replicator) standInFor(peer p2p.NodeID, d *delivery) error {
+	b, err := decodeBatch(d.message, rep.partitionOf)
+	if err != nil {
+		return err
+	}
+	for _, delta := range b.deltas {
+		if rep.net.isLeader(peer, delta.partition) {
+			rep.cfg.StandIn(delta.partition)
+		}
+	}
+	return nil
 }
 
 // waitCopies waits until the write has the requested number of durable copies.

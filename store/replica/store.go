@@ -80,9 +80,9 @@ type Config struct {
 	// the change to each row, after the write is durable and before it is acknowledged.
 	// Tests compare the cluster with these changes. It must not block.
 	Coordinated func(store.Partition, causal.Dot, []store.Entry)
-	// LeaderRefused, if not nil, is called when a partition's first reachable owner cannot store a write that this
-	// node coordinated, before the watermarks can pass it. It must not block.
-	LeaderRefused func(store.Partition)
+	// StandIn, if not nil, is called when a partition's first reachable owner cannot store a write that this node
+	// coordinated, or has not caught up. The watermarks have not passed the write yet. It must not block.
+	StandIn func(store.Partition)
 	// Yield, if not nil, yields the calling thread's core to other runnable threads.
 	Yield func()
 
@@ -226,8 +226,8 @@ func (c *Config) setDefaults() {
 	if c.Publication == nil {
 		c.Publication = func(k store.Key) (store.Key, store.Publication) { return k, store.Unpublished }
 	}
-	if c.LeaderRefused == nil {
-		c.LeaderRefused = func(store.Partition) {}
+	if c.StandIn == nil {
+		c.StandIn = func(store.Partition) {}
 	}
 	if c.Listener == nil {
 		c.Listener = func(store.Event) {}

@@ -2,14 +2,12 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"sync"
 	"time"
 
 	"grapevine/p2p"
 	"grapevine/store/replica/internal/stream"
-	"grapevine/store/replica/internal/wire"
 	"grapevine/store/watermark"
 )
 
@@ -36,7 +34,8 @@ func (cs *changeStream) handleWatermark(
 	return watermarkReply{report, changes, epoch}, nil
 }
 
-// silenceTime is how long a peer that has not sent its report in time, or is not serving, is not asked.
+// silenceTime is how long a peer that has not sent its report in time is not asked. One that refuses, as while it
+// starts, is asked again in the next round, since it may have taken on work by then.
 const silenceTime = 2 * time.Second
 
 func (cs *changeStream) runWatermarks() {
@@ -78,7 +77,7 @@ func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (wate
 	err := r.net.attempt(ctx, peer, protoWatermark, request, &reply)
 	if err == nil {
 		r.subscriber.CatchUp(peer, reply.Changes, reply.Epoch)
-	} else if time.Since(began) >= readAttempt || errors.Is(err, wire.ErrNotServing) {
+	} else if time.Since(began) >= readAttempt {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.silent[peer] = time.Now()
