@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -69,6 +70,34 @@ func withHelpFlag(args []string) []string {
 		return slices.Concat(args[1:], []string{"--help"})
 	}
 	return args
+}
+
+// reportMisuse prints why a command line cannot be parsed, and returns the exit code. If it names only a group of
+// commands, or nothing at all, the help with those commands comes first.
+func reportMisuse(w io.Writer, misuse *kong.ParseError) int {
+	k := misuse.Context
+	command := cmp.Or(k.Selected(), k.Model.Node)
+	isGroup := k.Selected() != nil && len(command.Children) > 0 && command.DefaultCmd == nil
+	isDefault := command.Parent != nil && command.Parent.DefaultCmd == command
+	if isDefault && !slices.Contains(k.Args, command.Name) {
+		command = command.Parent // another of its commands may be meant
+	}
+	do := fmt.Sprintf("see `grapevine %s`", strings.Join(append(wordsOf(command), "--help"), " "))
+	if isGroup || len(k.Args) == 0 {
+		k.Stdout = w
+		_ = k.PrintUsage(false) // a failure could only be reported to w
+		do = "name one of these commands, and put its flags after it"
+	}
+	fmt.Fprintf(w, "grapevine: %v\nTo do: %s.\n", misuse, do)
+	return exitUsage
+}
+
+// wordsOf returns the words that select a command. Its Path would also have the aliases.
+func wordsOf(command *kong.Node) []string {
+	if command.Parent == nil {
+		return nil
+	}
+	return append(wordsOf(command.Parent), command.Name)
 }
 
 func printHelp(options kong.HelpOptions, k *kong.Context) error {

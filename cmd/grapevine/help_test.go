@@ -63,14 +63,6 @@ func eachCommand(n *kong.Node, visit func(*kong.Node)) {
 	}
 }
 
-// wordsOf returns the words that select a command. Its Path would also have the aliases.
-func wordsOf(command *kong.Node) []string {
-	if command.Parent == nil {
-		return nil
-	}
-	return append(wordsOf(command.Parent), command.Name)
-}
-
 func TestACommandsHelpHasItsSubcommandsThenItsOwnFlagsThenTheSharedOnes(t *testing.T) {
 	t.Parallel()
 	// One parser serves all commands, since building it takes most of the time.
@@ -101,5 +93,31 @@ func TestACommandsHelpHasItsSubcommandsThenItsOwnFlagsThenTheSharedOnes(t *testi
 	})
 	if own, _, _ := strings.Cut(helpOf(t, "user suspend"), "Shared flags:"); strings.Contains(own, "--secret-file=") {
 		t.Errorf("the flags that say who asks are among a command's own:\n%s", own)
+	}
+}
+
+func TestAUsageErrorLeadsToTheHelpOfItsCommand(t *testing.T) {
+	t.Parallel()
+	const (
+		userCommands = "  user suspend "
+		nameOne      = "To do: name one of these commands, and put its flags after it.\n"
+	)
+	for args, want := range map[string]struct{ has, ending string }{
+		"":                       {"Run a cluster:", nameOne},
+		"user":                   {userCommands, nameOne},
+		"user --data dir":        {userCommands, nameOne},
+		"user --data dir list":   {userCommands, nameOne},
+		"user suspnd":            {`did you mean "suspend"?`, nameOne},
+		"user suspend":           {"expected", "To do: see `grapevine user suspend --help`.\n"},
+		"status --no-such-thing": {"unknown flag", "To do: see `grapevine status --help`.\n"},
+		"applications revok":     {"revok", "To do: see `grapevine applications --help`.\n"},
+		"statos":                 {`did you mean "status"?`, "To do: see `grapevine --help`.\n"},
+	} {
+		var out, errs bytes.Buffer
+		code := run(strings.Fields(args), &out, &errs)
+		said := errs.String()
+		if code != exitUsage || out.Len() > 0 || !strings.Contains(said, want.has) || !strings.HasSuffix(said, want.ending) {
+			t.Errorf("grapevine %s exits with %d, prints %q, and says:\n%s", args, code, &out, said)
+		}
 	}
 }
