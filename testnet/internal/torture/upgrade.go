@@ -29,6 +29,8 @@ type UpgradeConfig struct {
 	Together bool
 	// Held leaves the earlier build's own upgrade unfinalized, so that its directories have the format before its own.
 	Held bool
+	// LateOwnPosts says that the earlier build has the fault of holdsBackOwn. Otherwise no node is excused.
+	LateOwnPosts bool
 }
 
 // holdUpgrade is the variable that keeps a node from finalizing.
@@ -50,7 +52,7 @@ type upgrade struct {
 // reweighedNode gets a new weight at each restart of a rolling upgrade, so that partitions move between the builds.
 const reweighedNode = 2
 
-// holdsBackOwn is for people.Crowd. In the previous release, a new weight can hold the watermark back for ten seconds,
+// holdsBackOwn is for people.Crowd. In one release, a new weight can hold the watermark back for ten seconds,
 // and a page then lacks an own post that lies below a whole page of newer ones. It does that among its own nodes too,
 // so no later build can prevent it.
 func (u *upgrade) holdsBackOwn(node int) bool {
@@ -68,7 +70,9 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	u := &upgrade{run: newRun(cfg.Config), to: cfg.To, between: cfg.Between}
 	u.mayHaveBacklog = true
 	u.load.textOnly.Store(true)
-	u.load.HoldsBackOwn = u.holdsBackOwn
+	if cfg.LateOwnPosts {
+		u.load.HoldsBackOwn = u.holdsBackOwn
+	}
 	restart := u.roll
 	var laterEnv []string
 	if cfg.Together {
