@@ -64,7 +64,7 @@ type setSSOVerb struct {
 	Name             string `help:"The provider's name on the login button."`
 	Scope            string `help:"The scopes to ask for, instead of openid profile email."`
 	Only             *bool  `negatable:"" help:"Allow no other way to log in or sign up."`
-	AdmitAll         *bool  `negatable:"" help:"Let everybody whom the provider authenticates sign up, without an invitation or approval."`
+	AdmitAll         *bool  `negatable:"" help:"Let everybody whom the provider authenticates sign up, without an invitation or approval, even while sign-up is closed."`
 	TrustPrompt      *bool  `negatable:"" help:"Trust a provider that sends no auth_time to ask for credentials when it is told to."`
 	KeepLinks        bool   `xor:"links" help:"Carry the links of accounts over to a new issuer, which has the same people under the same subjects."`
 	DropLinks        bool   `xor:"links" help:"Change the issuer although the links of accounts stop working."`

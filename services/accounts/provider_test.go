@@ -226,6 +226,25 @@ func TestLinksFollowAProviderThatMoves(t *testing.T) {
 	})
 }
 
+func TestTakingBackAMoveGivesNobodyAnAccountThatWasLinkedMeanwhile(t *testing.T) {
+	for name, isInOneStep := range map[string]bool{"before the return": false, "with the return": true} {
+		t.Run(name, func(t *testing.T) {
+			withClub(t, func(w club) {
+				old := w.mock.Issuer
+				w.set(func(p *social.Provider) { p.Issuer, p.Links = w.mock.Realm("other"), social.KeepLinks })
+				w.Succeeds(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "bob"}))
+				if !isInOneStep {
+					w.set(func(p *social.Provider) { p.Links = social.DropLinks })
+				}
+				w.set(func(p *social.Provider) { p.Issuer, p.Links = old, social.DropLinks })
+				w.Settle()
+				w.Equal("ada true", w.signOn("1").Username, w.signOn("2").Ticket == "")
+				w.Succeeds(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "namesake"}))
+			})
+		})
+	}
+}
+
 func TestTheOperatorListsMovesAndRemovesLinks(t *testing.T) {
 	withClub(t, func(w club) {
 		ctx, operator := w.T.Context(), w.Operator()

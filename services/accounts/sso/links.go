@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -84,29 +85,63 @@ func (s *Service) personOf(
 	return u, none, social.InvalidField("from", "must be an account that is linked to %s", p.Name)
 }
 
-// countLinks returns the number of linked accounts by issuer.
-func (s *Service) countLinks(ctx context.Context) (map[string]int, error) {
-	counts, pageReq := map[string]int{}, social.PageRequest{Limit: social.MaxPage}
+// eachLink visits the link of every account, until the first error.
+func (s *Service) eachLink(ctx context.Context, visit func(social.IdentityLink) error) error {
+	pageReq := social.PageRequest{Limit: social.MaxPage}
 	for {
 		page, err := s.Links(ctx, pageReq)
-		for _, l := range page.Items {
-			counts[l.Issuer]++
+		if err != nil {
+			return err
 		}
-		if pageReq.Cursor = page.Next; err != nil || page.Next == "" {
-			return counts, err
+		for _, l := range page.Items {
+			if err := visit(l); err != nil {
+				return err
+			}
+		}
+		if pageReq.Cursor = page.Next; page.Next == "" {
+			return nil
 		}
 	}
+}
+
+// countLinks returns the number of linked accounts by issuer.
+func (s *Service) countLinks(ctx context.Context) (map[string]int, error) {
+	counts := map[string]int{}
+	return counts, s.eachLink(ctx, func(l social.IdentityLink) error {
+		counts[l.Issuer]++
+		return nil
+	})
+}
+
+// takeBackMove ends an issuer's use of the links of an earlier one, if it has any. It removes the links that were made
+// meanwhile: they are stored under the earlier issuer, where the same subject can be another person.
+func (s *Service) takeBackMove(ctx context.Context, p *schema.Provider, issuer string) error {
+	from, since := p.Moves[issuer], p.MovedAt[issuer]
+	delete(p.Moves, issuer)
+	delete(p.MovedAt, issuer)
+	if since.IsZero() {
+		return nil
+	}
+	return s.eachLink(ctx, func(l social.IdentityLink) error {
+		if l.Issuer != from || l.LinkedAt.Before(since) {
+			return nil
+		}
+		return s.RemoveLink(ctx, l.User)
+	})
 }
 
 // settleLinks decides whether next takes over the links of an earlier issuer. If any would stop working, the operator
 // must say.
 func (s *Service) settleLinks(ctx context.Context, old schema.Provider, next *schema.Provider) error {
 	choice := next.Links
-	next.Moves = map[string]string{}
+	next.Moves, next.MovedAt = map[string]string{}, map[string]time.Time{}
 	maps.Copy(next.Moves, old.Moves)
-	if choice == social.DropLinks {
-		delete(next.Moves, next.Issuer) // if they were kept by mistake
-		return nil
+	maps.Copy(next.MovedAt, old.MovedAt)
+	if choice == social.DropLinks { // they may have been kept by mistake
+		if isReturn := old.Moves[old.Issuer] == next.Issuer; isReturn {
+			return s.takeBackMove(ctx, next, old.Issuer)
+		}
+		return s.takeBackMove(ctx, next, next.Issuer)
 	} else if choice == "" && old.Issuer == next.Issuer {
 		return nil
 	}
@@ -130,7 +165,7 @@ func (s *Service) settleLinks(ctx context.Context, old schema.Provider, next *sc
 	case !s.cfg.Version.Enables(schema.MovedIssuers):
 		return social.ErrUpgrading
 	}
-	next.Moves[next.Issuer] = from
+	next.Moves[next.Issuer], next.MovedAt[next.Issuer] = from, s.cfg.Now().UTC()
 	next.Imported.Claim, next.Imported.TrustsEmail = old.Imported.Claim, old.Imported.TrustsEmail
 	return nil
 }

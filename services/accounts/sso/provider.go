@@ -92,7 +92,7 @@ func (s *Service) RemoveProvider(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.cfg.Store(ctx, schema.Provider{Moves: old.Moves})
+	return s.cfg.Store(ctx, schema.Provider{Moves: old.Moves, MovedAt: old.MovedAt})
 }
 
 // check fails unless a provider answers this node.

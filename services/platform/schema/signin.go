@@ -70,6 +70,8 @@ type Provider struct {
 	Imported        ImportedProvider `json:"imported,omitzero"`
 	// Moves has, for each issuer that has taken over the links of an earlier one, that one. It outlasts a removal.
 	Moves map[string]string `json:"moves,omitempty"`
+	// MovedAt has the time of each of Moves. Later links may be of people whom only the new issuer knows.
+	MovedAt map[string]time.Time `json:"moved_at,omitempty"`
 }
 
 // LinkIssuer returns the issuer under which the provider's links are stored.
