@@ -62,9 +62,10 @@ func checkHost(field, host string, permitted func(netip.Addr) bool) error {
 	if permitted == nil {
 		return nil
 	}
-	addr, err := netip.ParseAddr(host)
-	local := host == "localhost" || strings.HasSuffix(host, ".localhost")
-	if local || err == nil && !permitted(addr) {
+	if host == "localhost" || strings.HasSuffix(host, ".localhost") {
+		host = "127.0.0.1"
+	}
+	if addr, err := netip.ParseAddr(host); err == nil && !permitted(addr) {
 		return social.InvalidField(field, "must point to a public host, unless the operator sets webhook-allow-private")
 	}
 	return nil

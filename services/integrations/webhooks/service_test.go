@@ -72,6 +72,17 @@ func TestInvalidWebhookErrorNamesField(t *testing.T) {
 	}
 }
 
+func TestLocalhostIsAcceptedWhereItsAddressIs(t *testing.T) {
+	w := newFixture(t)
+	w.service = webhooks.New(webhooks.Config{
+		Rows: w.rows, Secrets: secrets.NewKeyring(secrets.Secret{1}), Permitted: func(netip.Addr) bool { return true },
+	})
+	hook := social.NewWebhook{URL: "http://localhost:8080/", Events: []string{"like"}}
+	if _, err := w.service.Create(t.Context(), w.who, hook); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestWebhooksAreLimitedToTenAndPrivate(t *testing.T) {
 	t.Parallel()
 	w, ctx := newFixture(t), context.Background()
