@@ -60,6 +60,10 @@ func (v *replicaVerb) Run(c *console) error {
 		if time.Since(began) > maxRetry {
 			wait = minRetry
 		}
+		var asked *url.Error
+		if errors.As(err, &asked) {
+			err = asked.Err // its URL contains a cursor of several kilobytes
+		}
 		var failure sqlreplica.Failure
 		switch {
 		case err == nil:
@@ -75,10 +79,6 @@ func (v *replicaVerb) Run(c *console) error {
 		case answered && p.RetryAfter == 0 && p.Status < http.StatusInternalServerError, // a retry would get the same error
 			!answered && len(nodes) == 1 && !say.begun: // the address may not be a node at all
 			return c.withAdvice(err)
-		}
-		var asked *url.Error
-		if errors.As(err, &asked) {
-			err = asked.Err // its URL contains a cursor of several kilobytes
 		}
 		from := nodes[0].Base()
 		nodes = append(nodes[1:], nodes[0])
