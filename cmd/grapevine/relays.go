@@ -53,7 +53,8 @@ type addRelayVerb struct {
 // Help implements kong.HelpProvider.
 func (addRelayVerb) Help() string {
 	return `Once the relay has accepted, it gets the members' public posts, and those of its other subscribers appear in
-the federated timeline. If it gives both URLs, use that of the actor. Run this again to repeat the request.
+the federated timeline. If it gives both URLs, use that of the actor. Run this again to repeat a request that
+is pending or rejected.
 
   grapevine community relays add https://relay.example/actor --secret-file secret
   grapevine community relays add https://relay.example/inbox --secret-file secret`
