@@ -18,7 +18,7 @@ import (
 // errors of outside services.
 func (n *Node) problems(scheduled *backups.Worker) []apitypes.HealthProblem {
 	all := slices.Concat(scheduled.Problems(), n.keeper.Problems(), n.settings.Problems(), n.deps.StartProblems)
-	for _, f := range slices.Concat(n.missingBlocks(), n.networkProblems(), n.missingSettings()) {
+	for _, f := range slices.Concat(n.missingBlocks(), n.networkProblems(), n.missingSettings(), n.takeoverProblems()) {
 		all = append(all, f.OfNode())
 	}
 	for _, t := range n.tasks.Status() {
@@ -100,4 +100,14 @@ func (n *Node) missingSettings() (found []finding.Finding) {
 		).With("DOMAIN", f.Domain))
 	}
 	return found
+}
+
+// takeoverProblems finds a community that was open, and that a later run of the takeover has closed.
+func (n *Node) takeoverProblems() []finding.Finding {
+	if t := n.policy.KnownFederation().Foreign; !t.HasEnded || !t.Copying {
+		return nil
+	}
+	return []finding.Finding{
+		finding.TakeoverUnfinished.Found("a run of the takeover has closed the community to sign-ups and other servers"),
+	}
 }

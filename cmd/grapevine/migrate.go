@@ -37,6 +37,8 @@ type migrateMastodonVerb struct {
 	Report      string `placeholder:"FILE" help:"Save the whole report in this file, with a line for every row that is left out or changed."`
 	DryRun      bool   `help:"Read everything and change nothing. Say what will come, what cannot, and how much disk it needs."`
 	CopyOnly    bool   `help:"Do not open the cluster afterwards, because Mastodon goes on serving. This is the default while Mastodon answers at its address."`
+
+	AcceptDifferences bool `help:"Open the cluster even if it differs from Mastodon."`
 }
 
 // Help implements kong.HelpProvider.
@@ -48,7 +50,7 @@ func (migrateMastodonVerb) Help() string {
 
 Run it once while Mastodon serves. Then stop Mastodon, run it again, and point the proxy at the cluster.
 Each run copies only what has changed, and goes on after a crash. It ends by comparing both sides; the
-exit code is 1 if there is a difference that it has not announced.`
+exit code is 1 if there is a difference that it has not announced, and the cluster then stays closed.`
 }
 
 func (v *migrateMastodonVerb) Run(c *console) error {
@@ -93,14 +95,19 @@ func (v *migrateMastodonVerb) Run(c *console) error {
 	if unsaved := errors.Join(printMigration(saved, report, cfg.Env.Domain), saved.Flush(), file.Close()); unsaved != nil {
 		return &hinted{unsaved, "run the command again with another --report"}
 	}
-	if err == nil && len(report.Differences) > 0 {
-		err = &hinted{errors.New("the cluster differs from Mastodon"), "run the command again; unless members have changed these things here, do not switch while a difference stays"}
+	if err != nil || len(report.Differences) == 0 || report.Opened && v.AcceptDifferences {
+		return err
 	}
-	return err
+	do := "run the command again; unless members have changed these things here, do not switch while a difference stays"
+	if !report.Opened && !report.CopyOnly {
+		do = "run the command again; if a difference stays and is harmless, add --accept-differences to open the cluster"
+	}
+	return &hinted{errors.New("the cluster differs from Mastodon"), do}
 }
 
 func (v *migrateMastodonVerb) config(c *console) (cfg frommastodon.Config, err error) {
 	cfg = frommastodon.Config{Database: v.Database, Release: node.Version(), DryRun: v.DryRun}
+	cfg.AcceptDifferences = v.AcceptDifferences
 	if cfg.Node, err = v.client(c); err != nil {
 		return cfg, err
 	}
@@ -214,7 +221,10 @@ func printMigration(out io.Writer, r frommastodon.Report, domain string) error {
 	}
 	fmt.Fprintf(w, "\nWrote %s and %s in %s.\n", count(written, "record"), count(r.Files, "file"), time.Duration(r.Seconds*float64(time.Second)).Round(time.Second))
 	switch {
+	case len(r.Differences) > 0 && r.Opened:
+		fmt.Fprintln(w, "The cluster is open, despite the differences.")
 	case len(r.Differences) > 0:
+		fmt.Fprintln(w, "The cluster is not open yet.")
 	case r.CopyOnly:
 		fmt.Fprintln(w, "Mastodon still serves, so the cluster is not open yet. To switch, stop Mastodon, let its queues drain, and run this again.")
 	default:

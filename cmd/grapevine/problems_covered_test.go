@@ -100,6 +100,7 @@ var followedElsewhere = map[finding.Code]string{
 	finding.SearchBacklog:         "TestBacklogsEndOnceTheLoadDrops",
 	finding.ReplicationBacklog:    "TestBacklogsEndOnceTheLoadDrops",
 	finding.LinkBlocked:           "TestALinkWithoutDataEndsOnceTCPIsAllowed",
+	finding.TakeoverUnfinished:    "TestMigrateTakesOverAGeneratedServer",
 	finding.MailFailing:           "TestAMailServerThatRefusesEverythingIsReportedInEveryViewUntilItWorks",
 	finding.ProviderFailing:       "TestAProviderThatRefusesTheSecretIsReportedOnEveryNodeUntilThatIsCorrected",
 	finding.ProviderLacksURL:      "TestAProviderThatRefusesTheSecretIsReportedOnEveryNodeUntilThatIsCorrected",

@@ -17,6 +17,7 @@ const (
 	EmailRequired         Code = "email_required"
 	ProviderLacksURL      Code = "provider_lacks_url"
 	WrongDomain           Code = "wrong_domain"
+	TakeoverUnfinished    Code = "takeover_unfinished"
 )
 
 const (
@@ -82,5 +83,8 @@ func serviceKinds() []Kind {
 	}, {
 		Code: WrongDomain, Severity: degraded, Check: CheckStatus,
 		Advice: "restart the node with --public-url https://DOMAIN",
+	}, {
+		Code: TakeoverUnfinished, Severity: degraded, Check: CheckStatus,
+		Advice: "let `grapevine migrate mastodon` run to its end, without --copy-only and with Mastodon stopped",
 	}}
 }

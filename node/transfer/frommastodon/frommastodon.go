@@ -30,6 +30,8 @@ type Config struct {
 	DryRun bool
 	// CopyOnly is for a Mastodon that still serves. The cluster then stays closed to sign-ups and other servers.
 	CopyOnly bool
+	// AcceptDifferences opens the cluster even if the comparison finds some.
+	AcceptDifferences bool
 	// ChunkSize is the number of records that are compared and written together. 0 means 5,000.
 	ChunkSize int
 	// Named is told, one call at a time, everything that a note or a difference is about. The Report has only the first 100,000 of each.
@@ -50,6 +52,7 @@ type Migration struct {
 
 	site         settings
 	restrictions takeover.Restrictions
+	lifted       lifted
 
 	began      time.Time // the first run's start, so that every run makes the same rows
 	hasEnded   bool      // an earlier run has opened the cluster
@@ -151,7 +154,9 @@ func (m *Migration) Run(ctx context.Context) (Report, error) {
 	if err := m.listUnknown(ctx); err != nil {
 		return m.report, err
 	}
-	if !m.cfg.DryRun && !m.cfg.CopyOnly {
+	// Once the cluster has been open, its members make differences, so they must not keep it closed.
+	isFit := len(m.report.Differences) == 0 || m.cfg.AcceptDifferences || m.hasEnded
+	if m.report.Opened = isFit && !m.cfg.DryRun && !m.cfg.CopyOnly; m.report.Opened {
 		err = m.finish(ctx)
 	}
 	m.report.Seconds = time.Since(started).Seconds()

@@ -150,18 +150,33 @@ func TestALargerCommunityArrivesWhileANodeFails(t *testing.T) {
 	})
 }
 
+// losingBookmarks keeps the bookmarks of a run from arriving.
+func (f *fixture) losingBookmarks() func(*frommastodon.Config) {
+	return f.intercept(func(r *takeover.Request) error {
+		for i, record := range r.Write {
+			if len(record.Rows) > 0 && record.Rows[0].Key.Family == schema.FamilyBookmarked {
+				r.Write[i].Rows = []store.Mutation{}
+			}
+		}
+		return nil
+	})
+}
+
 func TestARowThatHasNotArrivedIsADifferenceAndComesWithTheNextRun(t *testing.T) {
 	withCommunity(t, func(f *fixture) {
-		report := must(f.try(f.intercept(func(r *takeover.Request) error {
-			for i, record := range r.Write {
-				if len(record.Rows) > 0 && record.Rows[0].Key.Family == schema.FamilyBookmarked {
-					r.Write[i].Rows = []store.Mutation{}
-				}
-			}
-			return nil
-		})))
+		report := must(f.try(f.losingBookmarks()))
 		f.Equal("[{bookmarks that the cluster lacks 1 [1] false}]", report.Differences)
+		f.answers([]exchange{{server, "GET /users/Ada", "", "503"}})
 		f.Equal("bookmarks +1 -0", changes(f.takeOver()))
+		f.answers([]exchange{{server, "GET /users/Ada", "type", "Person"}})
+	})
+}
+
+func TestTheOperatorCanOpenTheClusterDespiteADifference(t *testing.T) {
+	withCommunity(t, func(f *fixture) {
+		report := must(f.try(f.losingBookmarks(), func(cfg *frommastodon.Config) { cfg.AcceptDifferences = true }))
+		f.Equal("1", len(report.Differences))
+		f.answers([]exchange{{server, "GET /users/Ada", "type", "Person"}})
 	})
 }
 

@@ -14,6 +14,7 @@ type Report struct {
 	Mastodon string  `json:"mastodon"` // its release
 	DryRun   bool    `json:"dry_run"`
 	CopyOnly bool    `json:"copy_only"`
+	Opened   bool    `json:"opened"` // to sign-ups and other servers
 	Seconds  float64 `json:"seconds"`
 
 	Tables []Count `json:"tables"`

@@ -94,3 +94,29 @@ func TestLaterRunsCloseWhatMastodonHasClosedAndOpenNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestTheSwitchKeepsWhatTheOperatorHasSetAndOpensWhatMastodonHasOpened(t *testing.T) {
+	for want, c := range map[string]struct {
+		firstMode  string // Mastodon's sign-up is open at the switch
+		byOperator social.SettingsPatch
+	}{
+		"open true true false": {firstMode: "none"},
+		"closed true false true": {firstMode: "open", byOperator: social.SettingsPatch{
+			SignUp: new(social.SignUpClosed), RestrictModerators: new(false), SignedFetches: new(true),
+		}},
+		"open false true false": {firstMode: "open", byOperator: social.SettingsPatch{MembersOnly: new(true)}},
+	} {
+		t.Run(want, func(t *testing.T) {
+			simulate(t, func(f *fixture) {
+				f.exec("insert into settings (var, value) values ('registrations_mode', '--- " + c.firstMode + "')")
+				f.takeOver(copyOnly)
+				f.Succeeds(f.Operator().ChangeSettings(f.T.Context(), c.byOperator))
+				f.exec("update settings set value = '--- open' where var = 'registrations_mode'")
+				f.takeOver(copyOnly)
+				f.takeOver()
+				got := must(f.Operator().Settings(f.T.Context()))
+				f.Equal(want, got.SignUp, got.Federation.On(), got.RestrictModerators, got.SignedFetches)
+			})
+		})
+	}
+}

@@ -89,6 +89,10 @@ func (m *Migration) causes(ctx context.Context, r restriction) (n Note, err erro
 	return n, err
 }
 
+// lifted says which restrictions of an earlier run Mastodon has loosened since. Only those are loosened here: any other
+// setting that is stricter than Mastodon's is the operator's choice.
+type lifted struct{ SignUp, SignedFetches bool }
+
 // restrict applies the restrictions and the OpenID provider that the last run did not have. Admins may have lifted the others since.
 func (m *Migration) restrict(ctx context.Context) error {
 	key := schema.CopiedChunk("restrictions", 0)
@@ -99,6 +103,7 @@ func (m *Migration) restrict(ctx context.Context) error {
 	type applied struct {
 		takeover.Restrictions
 		Provider [sha256.Size]byte
+		Lifted   lifted
 	}
 	provider := m.cfg.Env.provider
 	before, now := applied{}, applied{Restrictions: m.restrictions}
@@ -110,7 +115,9 @@ func (m *Migration) restrict(ctx context.Context) error {
 			return fmt.Errorf("read the restrictions of the last run: %w", err)
 		}
 	}
-	if before == now {
+	gone := before.Beyond(m.restrictions)
+	m.lifted = lifted{before.Lifted.SignUp || gone.SignUp != "", before.Lifted.SignedFetches || gone.SignedFetches}
+	if now.Lifted = m.lifted; before == now {
 		return nil
 	}
 	_, err = m.target.step(ctx, takeover.Request{Restrict: new(now.Beyond(before.Restrictions))}, nil)
@@ -123,11 +130,17 @@ func (m *Migration) restrict(ctx context.Context) error {
 	return m.target.writeRows(ctx, store.Mutation{Key: key, Op: store.Put, Value: mustEncode(now)})
 }
 
-// finish gives the community Mastodon's settings, and opens it.
+// finish gives the community Mastodon's other settings, and opens it. restrict has applied the restrictions.
 func (m *Migration) finish(ctx context.Context) error {
-	patch := m.restrictions.Patch()
+	var patch social.SettingsPatch
+	if m.lifted.SignUp {
+		patch.SignUp = &m.restrictions.SignUp
+	}
+	if m.lifted.SignedFetches {
+		patch.SignedFetches = &m.restrictions.SignedFetches
+	}
 	if !m.restrictions.MembersOnly {
-		patch.Federation, patch.SignedFetches = new(social.FederationOpen), &m.restrictions.SignedFetches
+		patch.Federation = new(social.FederationOpen)
 		audience := func(setting string) *social.Audience {
 			return new(cmp.Or(map[string]social.Audience{"all": social.ToEveryone, "users": social.ToMembers}[m.site.text(setting)], social.ToNobody))
 		}

@@ -184,6 +184,13 @@ func (s *Service) IsEmpty(ctx context.Context) (bool, error) {
 
 func (s *Service) finish(ctx context.Context, t schema.Takeover, f Finish) (schema.Takeover, error) {
 	if !t.HasEnded { // later, they are the admins' to change
+		now, err := s.Policy.Settings(ctx)
+		if err != nil {
+			return t, err
+		}
+		if now.MembersOnly { // it cannot federate
+			f.Settings.Federation = nil
+		}
 		if err := errors.Join(s.configure(ctx, f.Settings), s.EnablePreviews(ctx)); err != nil {
 			return t, err
 		}
