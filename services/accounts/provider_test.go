@@ -226,23 +226,50 @@ func TestLinksFollowAProviderThatMoves(t *testing.T) {
 	})
 }
 
-func TestTakingBackAMoveGivesNobodyAnAccountThatWasLinkedMeanwhile(t *testing.T) {
-	for name, isInOneStep := range map[string]bool{"before the return": false, "with the return": true} {
+// moveTo changes the issuer to a realm of the mock.
+func (w club) moveTo(realm, links string) {
+	w.set(func(p *social.Provider) {
+		p.Issuer, p.Links, p.ClientSecret = w.mock.Realm(realm), links, signintest.MockSecret
+	})
+}
+
+func TestNoWayBackGivesANamesakeAnAccountThatWasLinkedAfterAMove(t *testing.T) {
+	for name, meanwhile := range map[string]func(club){
+		"directly":               func(club) {},
+		"after taking it back":   func(w club) { w.moveTo("second", social.DropLinks) },
+		"after a removal":        func(w club) { w.Succeeds(w.Operator().RemoveProvider(w.T.Context())) },
+		"after another provider": func(w club) { w.moveTo("third", social.DropLinks) },
+		"after another move":     func(w club) { w.moveTo("third", social.KeepLinks) },
+	} {
 		t.Run(name, func(t *testing.T) {
 			withClub(t, func(w club) {
-				old := w.mock.Issuer
-				w.set(func(p *social.Provider) { p.Issuer, p.Links = w.mock.Realm("other"), social.KeepLinks })
+				first := w.mock.Issuer
+				w.moveTo("second", social.KeepLinks)
 				w.Succeeds(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "bob"}))
-				if !isInOneStep {
-					w.set(func(p *social.Provider) { p.Links = social.DropLinks })
-				}
-				w.set(func(p *social.Provider) { p.Issuer, p.Links = old, social.DropLinks })
+				meanwhile(w)
+				w.set(func(p *social.Provider) {
+					p.Issuer, p.Links, p.ClientSecret = first, social.DropLinks, signintest.MockSecret
+				})
 				w.Settle()
 				w.Equal("ada true", w.signOn("1").Username, w.signOn("2").Ticket == "")
 				w.Succeeds(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "namesake"}))
 			})
 		})
 	}
+}
+
+func TestLinksMadeAfterAMoveSurviveAReturnOnlyIfTheOperatorKeepsThem(t *testing.T) {
+	withClub(t, func(w club) {
+		w.moveTo("second", social.KeepLinks)
+		w.moveTo("third", social.KeepLinks)
+		w.Succeeds(w.signUp(w.signOn("2"), client.ExternalSignUp{Username: "bob"}))
+		w.mock.Issuer = w.mock.Realm("second")
+		w.Refused(409, "@bob")(w.Operator().SetProvider(w.T.Context(), w.mock.Provider))
+		w.moveTo("second", social.KeepLinks)
+		w.moveTo("third", social.DropLinks) // now it is only another provider
+		w.moveTo("second", social.DropLinks)
+		w.Equal("ada bob", w.signOn("1").Username, w.signOn("2").Username)
+	})
 }
 
 func TestTheOperatorListsMovesAndRemovesLinks(t *testing.T) {

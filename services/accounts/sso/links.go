@@ -113,20 +113,35 @@ func (s *Service) countLinks(ctx context.Context) (map[string]int, error) {
 	})
 }
 
-// takeBackMove ends an issuer's use of the links of an earlier one, if it has any. It removes the links that were made
-// meanwhile: they are stored under the earlier issuer, where the same subject can be another person.
-func (s *Service) takeBackMove(ctx context.Context, p *schema.Provider, issuer string) error {
-	from, since := p.Moves[issuer], p.MovedAt[issuer]
-	delete(p.Moves, issuer)
-	delete(p.MovedAt, issuer)
-	if since.IsZero() {
+// undoMoves ends the moves that have led away from a provider's issuer, and with withOwn the one that led to it.
+// The links that were made since are stored as if they were older, although their subjects can be other people here.
+// So the operator must keep them, or they are removed.
+func (s *Service) undoMoves(ctx context.Context, p *schema.Provider, withOwn bool) error {
+	from, own := p.LinkIssuer(), p.MovedAt[p.Issuer]
+	var since time.Time
+	for issuer, earlier := range p.Moves {
+		at := p.MovedAt[issuer]
+		if isLater := earlier == from && at.After(own); isLater || withOwn && issuer == p.Issuer {
+			delete(p.Moves, issuer)
+			delete(p.MovedAt, issuer)
+			if since.IsZero() || at.Before(since) {
+				since = at
+			}
+		}
+	}
+	if since.IsZero() || p.Links == social.KeepLinks {
 		return nil
 	}
 	return s.eachLink(ctx, func(l social.IdentityLink) error {
-		if l.Issuer != from || l.LinkedAt.Before(since) {
+		switch {
+		case l.Issuer != from || l.LinkedAt.Before(since):
 			return nil
+		case p.Links == social.DropLinks:
+			return s.RemoveLink(ctx, l.User)
 		}
-		return s.RemoveLink(ctx, l.User)
+		return &social.Error{Kind: social.Conflict, Field: "links", Detail: fmt.Sprintf(
+			"is required, because accounts such as @%s were linked at a later issuer; keep those links if this one has "+
+				"the same people under the same subjects, and otherwise drop them", l.Username)}
 	})
 }
 
@@ -137,17 +152,17 @@ func (s *Service) settleLinks(ctx context.Context, old schema.Provider, next *sc
 	next.Moves, next.MovedAt = map[string]string{}, map[string]time.Time{}
 	maps.Copy(next.Moves, old.Moves)
 	maps.Copy(next.MovedAt, old.MovedAt)
-	if choice == social.DropLinks { // they may have been kept by mistake
-		if isReturn := old.Moves[old.Issuer] == next.Issuer; isReturn {
-			return s.takeBackMove(ctx, next, old.Issuer)
-		}
-		return s.takeBackMove(ctx, next, next.Issuer)
-	} else if choice == "" && old.Issuer == next.Issuer {
+	if choice == "" && old.Issuer == next.Issuer {
 		return nil
+	}
+	isRevision := old.Issuer == "" || old.Issuer == next.Issuer // after a removal, or of a choice
+	drops := choice == social.DropLinks
+	if err := s.undoMoves(ctx, next, drops && isRevision); err != nil || drops {
+		return err
 	}
 	counts, err := s.countLinks(ctx)
 	from := old.LinkIssuer()
-	if old.Issuer == "" || old.Issuer == next.Issuer { // after a removal, or to revise a choice
+	if isRevision {
 		from = next.LinkIssuer()
 		for _, issuer := range slices.Sorted(maps.Keys(counts)) {
 			if counts[issuer] > counts[from] {
