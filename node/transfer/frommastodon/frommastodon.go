@@ -128,6 +128,9 @@ func (m *Migration) Run(ctx context.Context) (Report, error) {
 	if m.hasEnded = state.HasEnded; m.hasEnded {
 		m.note(Note{Text: "an earlier run has opened the cluster, so its settings change only where Mastodon's have become stricter since; see `grapevine community`"})
 	}
+	if m.hasEnded && m.cfg.CopyOnly {
+		m.note(Note{Text: "this run has closed the cluster to sign-ups and other servers again"})
+	}
 	m.began, m.translator = state.Began, federation.NewTranslator(m.cfg.Env.Domain, state.Began)
 	m.chooseRetention(begun.RemoteDays)
 	ofSettings := len(m.report.Notes)

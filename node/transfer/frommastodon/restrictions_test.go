@@ -1,6 +1,7 @@
 package frommastodon_test
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -100,11 +101,12 @@ func TestTheSwitchKeepsWhatTheOperatorHasSetAndOpensWhatMastodonHasOpened(t *tes
 		firstMode  string // Mastodon's sign-up is open at the switch
 		byOperator social.SettingsPatch
 	}{
-		"open true true false": {firstMode: "none"},
-		"closed true false true": {firstMode: "open", byOperator: social.SettingsPatch{
+		"open open true false": {firstMode: "none"},
+		"closed allow-list false true": {firstMode: "open", byOperator: social.SettingsPatch{
 			SignUp: new(social.SignUpClosed), RestrictModerators: new(false), SignedFetches: new(true),
+			Federation: new(social.FederationAllowList),
 		}},
-		"open false true false": {firstMode: "open", byOperator: social.SettingsPatch{MembersOnly: new(true)}},
+		"open off true false": {firstMode: "open", byOperator: social.SettingsPatch{MembersOnly: new(true)}},
 	} {
 		t.Run(want, func(t *testing.T) {
 			simulate(t, func(f *fixture) {
@@ -115,7 +117,7 @@ func TestTheSwitchKeepsWhatTheOperatorHasSetAndOpensWhatMastodonHasOpened(t *tes
 				f.takeOver(copyOnly)
 				f.takeOver()
 				got := must(f.Operator().Settings(f.T.Context()))
-				f.Equal(want, got.SignUp, got.Federation.On(), got.RestrictModerators, got.SignedFetches)
+				f.Equal(want, got.SignUp, cmp.Or(got.Federation, social.FederationOff), got.RestrictModerators, got.SignedFetches)
 			})
 		})
 	}

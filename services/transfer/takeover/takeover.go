@@ -188,7 +188,7 @@ func (s *Service) finish(ctx context.Context, t schema.Takeover, f Finish) (sche
 		if err != nil {
 			return t, err
 		}
-		if now.MembersOnly { // it cannot federate
+		if now.MembersOnly || now.Federation.On() { // it cannot federate, or the operator has chosen how
 			f.Settings.Federation = nil
 		}
 		if err := errors.Join(s.configure(ctx, f.Settings), s.EnablePreviews(ctx)); err != nil {
