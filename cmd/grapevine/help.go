@@ -73,7 +73,7 @@ func withHelpFlag(args []string) []string {
 }
 
 // reportMisuse prints why a command line cannot be parsed, and returns the exit code. If it names only a group of
-// commands, or nothing at all, the help with those commands comes first.
+// commands, the help with those commands comes first.
 func reportMisuse(w io.Writer, misuse *kong.ParseError) int {
 	k := misuse.Context
 	command := cmp.Or(k.Selected(), k.Model.Node)
@@ -82,8 +82,8 @@ func reportMisuse(w io.Writer, misuse *kong.ParseError) int {
 	if isDefault && !slices.Contains(k.Args, command.Name) {
 		command = command.Parent // another of its commands may be meant
 	}
-	do := fmt.Sprintf("see `grapevine %s`", strings.Join(append(wordsOf(command), "--help"), " "))
-	if isGroup || len(k.Args) == 0 {
+	do := fmt.Sprintf("see `%s --help`", strings.Join(append([]string{k.Model.Name}, wordsOf(command)...), " "))
+	if isGroup {
 		k.Stdout = w
 		_ = k.PrintUsage(false) // a failure could only be reported to w
 		do = "name one of these commands, and put its flags after it"

@@ -103,7 +103,6 @@ func TestAUsageErrorLeadsToTheHelpOfItsCommand(t *testing.T) {
 		nameOne      = "To do: name one of these commands, and put its flags after it.\n"
 	)
 	for args, want := range map[string]struct{ has, ending string }{
-		"":                       {"Run a cluster:", nameOne},
 		"user":                   {userCommands, nameOne},
 		"user --data dir":        {userCommands, nameOne},
 		"user --data dir list":   {userCommands, nameOne},

@@ -157,6 +157,9 @@ func run(args []string, out, errs io.Writer, options ...client.Option) (code int
 	if err != nil {
 		panic(err) // the grammar is wrong
 	}
+	if len(args) == 0 {
+		return report(errs, usage{cmp.Or(printOverview(errs, parser.Model), errors.New("the command is missing"))})
+	}
 	parsed, err := parser.Parse(withHelpFlag(args))
 	if misuse, ok := errors.AsType[*kong.ParseError](err); ok {
 		return reportMisuse(errs, misuse)
