@@ -34,6 +34,7 @@ type Cluster struct {
 	dir    string
 	exited func(index int, err error)
 	place  Placement
+	ports  reservations
 	wait   sync.WaitGroup // a goroutine for each child
 }
 
@@ -169,9 +170,13 @@ func (c *Cluster) launch(ctx context.Context, s State, node Node) (Node, error) 
 	if err != nil {
 		return node, err
 	}
+	index := node.Index
 	c.wait.Go(func() {
 		<-child.exited
-		c.exited(node.Index, child.err)
+		if down, err := c.Node(index); err == nil { // a new node that never became ready has no ports
+			c.ports.add(down)
+		}
+		c.exited(index, child.err)
 	})
 	node.Process = identify(child.pid)
 	ready, err := child.awaitReady(ctx, cmp.Or(c.ReadyTimeout, readyTimeout))
@@ -257,6 +262,7 @@ func (c *Cluster) Stop() error {
 		}
 	}
 	c.wait.Wait()
+	c.ports.release()
 	return errors.Join(err, c.update(func(s *State) error {
 		s.Supervisor = Process{}
 		return nil
