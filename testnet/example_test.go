@@ -99,7 +99,7 @@ func TestTheExampleAppShowsEachRunOnceAlthoughItsNodeIsKilled(t *testing.T) {
 	wanted := client.NewApplicationKey{Application: "runners", Accounts: true}
 	key := must(operator.CreateApplicationKey(t.Context(), wanted))(t).Key
 
-	out := app.run([]string{"APPLICATION_KEY=" + key}, nodeJS, "--import", "tsx", "main.ts",
+	out := app.run([]string{"APPLICATION_KEY=" + key}, nodeJS, "main.ts",
 		killAtThirdPost(t, nodes, all[0]), all[1].URL(), all[2].URL())
 	if all[0].Process.Alive() {
 		t.Error("the app's node was not killed")

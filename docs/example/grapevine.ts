@@ -14,8 +14,11 @@ const streamTimeout = 40_000; // a node sends a comment every 15 seconds
 
 /** An error response. Decide what to do by `problem.code`. */
 export class Refusal extends Error {
-  constructor(readonly problem: Schemas['Problem']) {
+  readonly problem: Schemas['Problem'];
+
+  constructor(problem: Schemas['Problem']) {
     super(`${problem.code}: ${problem.detail}`);
+    this.problem = problem;
   }
 }
 
@@ -27,11 +30,14 @@ export async function must<T>(call: Promise<{ data?: T; error?: Schemas['Problem
 }
 
 export class Cluster {
+  readonly nodes: string[];
   #current = 0;
   /** The session tokens that no response has replaced yet. Parallel requests leave several. */
   #session = new Set<string>();
 
-  constructor(readonly nodes: string[]) {}
+  constructor(nodes: string[]) {
+    this.nodes = nodes;
+  }
 
   /** Returns a client that sends an application key, or the token of a user. */
   as(token: string): API {

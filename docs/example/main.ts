@@ -1,7 +1,7 @@
 // The server of an app for runners: Zoe records runs, and Kim sees them live.
 
 import { randomUUID } from 'node:crypto';
-import { Cluster, must, type Schemas, watchHome } from './grapevine';
+import { Cluster, must, type Schemas, watchHome } from './grapevine.ts';
 
 const key = process.env.APPLICATION_KEY;
 const nodes = process.argv.slice(2);

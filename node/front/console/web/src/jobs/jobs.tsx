@@ -14,7 +14,7 @@ import { WorkerTokens } from './tokens';
 
 async function retryDead(queue: string) {
   let retried = 0;
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const reply: { retried: number; next?: string } = await api.post('/v1/queues/{queue}/retry', { queue, after });
     retried += reply.retried;
     after = reply.next;

@@ -20,7 +20,7 @@ const loggedOut = () => new Problem(401, { detail: t('Log in again to post.') })
 
 /** Is for a browser that cannot store the thread. Any failure is then the composer's, which still has the text. */
 async function sendUnstored(thread: Waiting, onSent?: (accepted: Accepted) => void) {
-  for (let rest = thread; rest.posts.length > 0; ) {
+  for (let rest = thread; rest.posts.length > 0;) {
     if (rest.refusal) throw new Problem(rest.refusal.status, rest.refusal);
     if (rest.user !== viewerID.peek()) throw loggedOut();
     const { change, accepted } = await step(rest);

@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { arrange, type Known, type Linked, shownOf, type Thread } from './threads';
 
 /** "b>a" is the post b, which replies to a, and "b^a" reposts a. A final "!" gives it another author. */
@@ -73,7 +73,7 @@ function knownOf(all: Conversations, isRead: (id: string) => boolean = () => tru
 }
 
 const index = fc.nat(80);
-const check = (property: fc.IProperty<unknown>) => fc.assert(property, { numRuns: 500, seed: 1 });
+const check = <T>(property: fc.Property<T>) => fc.assert(property, { numRuns: 500, seed: 1 });
 
 /** A reader has some threads in view. Then newer and older posts come, and some are deleted. */
 const changes = (wrongClocks: boolean) =>
@@ -124,10 +124,10 @@ test('a reply never comes before what it answers', () =>
 
 test('it does not matter in which order posts came, or how often', () =>
   check(
-    fc.property(conversations(true), fc.infiniteStream(fc.nat()), (all, random) => {
+    fc.property(conversations(true), fc.iterator(fc.nat(), { minLength: Infinity }), (all, random) => {
       const shuffled = (posts: Linked[]) =>
         [...posts, ...posts.slice(0, 5)]
-          .map((post) => ({ post, order: random.next().value }))
+          .map((post) => ({ post, order: random.next().value ?? 0 }))
           .sort((a, b) => a.order - b.order)
           .map(({ post }) => post);
       const { posts, context } = knownOf(all);
