@@ -51,7 +51,7 @@ func inSample(t *testing.T, tests string) (ran func() string) {
 	`
 	err := errors.Join(
 		os.CopyFS(filepath.Join(dir, "testenv"), os.DirFS("../../testnet/testenv")),
-		os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module sample\ngo 1.26\n"), 0o600),
+		os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module sample\ngo 1.27\n"), 0o600),
 		os.WriteFile(filepath.Join(dir, "sample_test.go"), []byte(header+tests), 0o600),
 	)
 	if err != nil {

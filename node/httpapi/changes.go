@@ -60,16 +60,18 @@ const changesText = "Streams every change that users make. `put` carries the cur
 // and the concurrency limit.
 func (a *api) changeRoutes() {
 	text, flag := &huma.Schema{Type: huma.TypeString}, &huma.Schema{Type: huma.TypeBoolean}
+	var data []*huma.Schema // huma leaves out of the document a schema that nothing refers to
 	for _, t := range []reflect.Type{
 		reflect.TypeFor[social.Mark](), reflect.TypeFor[social.Span](), reflect.TypeFor[social.Tie](),
 		reflect.TypeFor[social.Reaction](), reflect.TypeFor[social.OwnedList](), reflect.TypeFor[social.Listing](),
 	} {
-		a.huma.OpenAPI().Components.Schemas.Schema(t, true, "")
+		data = append(data, a.huma.OpenAPI().Components.Schemas.Schema(t, true, ""))
 	}
 	line := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Change](), true, "")
 	a.stream(application.with(streams), a.changes, huma.Operation{
 		OperationID: "changes", Method: http.MethodGet, Path: changesPath, Tags: []string{"changes"},
 		Summary: "Read the change feed", Description: changesText,
+		Extensions: map[string]any{"x-data-schemas": data},
 		Parameters: []*huma.Param{
 			{Name: "after", In: "query", Schema: text, Description: "The last cursor that you received, or `beginning` for a snapshot of all data followed by live changes. Defaults to new changes only."},
 			{Name: "types", In: "query", Schema: listOrText(),

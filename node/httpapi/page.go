@@ -1,11 +1,11 @@
 package httpapi
 
 import (
+	"encoding/json/jsontext"
 	"net/http"
 	"reflect"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"grapevine/node/apitypes"
 	"grapevine/services/social"

@@ -2,12 +2,11 @@ package social
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Data is an app's own JSON object on a post or a profile, or "" for none. It is kept as JSON text, so that

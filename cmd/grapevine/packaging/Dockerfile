@@ -8,7 +8,7 @@
 #
 # With --acme, publish ports 80 and 443 instead (-p 80:80 -p 443:443). Docker lets any user bind
 # them in a container; elsewhere, set the sysctl net.ipv4.ip_unprivileged_port_start=0 for it.
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -100,7 +100,7 @@ func (g *Gateway) access(ctx fiber.Ctx, level auth.Permission) auth.AccessOption
 func (g *Gateway) authorize(ctx fiber.Ctx, action auth.Action, level auth.Permission) error {
 	name, key := target(ctx)
 	if utils.ContextKeyPublicBucket.IsSet(ctx) {
-		return auth.VerifyPublicAccess(ctx, g, action, level, name, key)
+		return auth.VerifyPublicAccess(ctx, g, []auth.Action{action}, level, name, key)
 	}
 	options := g.access(ctx, level)
 	options.Object, options.Actions = key, []auth.Action{action}

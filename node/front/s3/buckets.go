@@ -1,7 +1,6 @@
 package s3
 
 import (
-	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3api/utils"
@@ -160,22 +158,15 @@ type page struct {
 	objects  []social.Object
 	prefixes []types.CommonPrefix
 	next     string
-	encoding types.EncodingType
 }
 
-// text returns a string for the XML of a listing, encoded if the client requested that.
-func (p page) text(s string) *string {
+// omitEmpty returns an element that a listing leaves out if it is empty.
+func omitEmpty(s string) *string {
 	if s == "" {
 		return nil
 	}
-	if p.encoding == types.EncodingTypeUrl {
-		s = escapes.Replace(url.QueryEscape(s))
-	}
 	return &s
 }
-
-// always is like text, for elements that a listing includes even if they are empty.
-func (p page) always(s string) *string { return cmp.Or(p.text(s), &s) }
 
 func (g *Gateway) list(request context.Context, name string, cut objects.Query) (page, error) {
 	b, err := g.bucket(request, name)
@@ -183,14 +174,6 @@ func (g *Gateway) list(request context.Context, name string, cut objects.Query) 
 		return page{}, err
 	}
 	p := page{owner: b.Owner}
-	if r, ok := request.(*fasthttp.RequestCtx); ok {
-		switch encoding := string(r.QueryArgs().Peek("encoding-type")); encoding {
-		case "", string(types.EncodingTypeUrl):
-			p.encoding = types.EncodingType(encoding)
-		default:
-			return p, invalid("Invalid Encoding Method specified in Request")
-		}
-	}
 	for name, text := range map[string]string{"prefix": cut.Prefix, "delimiter": cut.Delimiter, "marker, start-after or continuation-token": cut.After} {
 		if !utf8.ValidString(text) {
 			return p, invalid("The %s must be UTF-8, as keys are.", name)
@@ -207,7 +190,7 @@ func (g *Gateway) list(request context.Context, name string, cut objects.Query) 
 	}
 	p.objects, p.next = listing.Objects, listing.Next
 	for _, prefix := range listing.Prefixes {
-		p.prefixes = append(p.prefixes, types.CommonPrefix{Prefix: p.text(prefix)})
+		p.prefixes = append(p.prefixes, types.CommonPrefix{Prefix: &prefix})
 	}
 	return p, nil
 }
@@ -216,7 +199,8 @@ func (p page) contents(owner bool) []s3response.Object {
 	out := make([]s3response.Object, len(p.objects))
 	for i, o := range p.objects {
 		out[i] = s3response.Object{
-			Key: p.text(o.Key), Size: &o.Size, ETag: quoted(o.ETag), LastModified: &o.Modified, StorageClass: types.ObjectStorageClassStandard,
+			Key: &o.Key, Size: &o.Size, ETag: quoted(o.ETag), LastModified: &o.Modified,
+			StorageClass: types.ObjectStorageClassStandard,
 		}
 		if o.Checksum.Value != "" {
 			out[i].ChecksumAlgorithm = []types.ChecksumAlgorithm{types.ChecksumAlgorithm(o.Checksum.Algorithm)}
@@ -235,8 +219,8 @@ func (g *Gateway) ListObjects(request context.Context, in *s3.ListObjectsInput) 
 	p, err := g.list(request, *in.Bucket, cut)
 	more := p.next != ""
 	return s3response.ListObjectsResult{
-		Name: in.Bucket, Prefix: p.always(cut.Prefix), Delimiter: p.text(cut.Delimiter), Marker: p.always(cut.After), MaxKeys: in.MaxKeys,
-		EncodingType: p.encoding, IsTruncated: &more, NextMarker: p.text(p.next),
+		Name: in.Bucket, Prefix: &cut.Prefix, Delimiter: omitEmpty(cut.Delimiter), Marker: &cut.After, MaxKeys: in.MaxKeys,
+		IsTruncated: &more, NextMarker: omitEmpty(p.next),
 		Contents: p.contents(true), CommonPrefixes: p.prefixes,
 	}, err
 }
@@ -254,8 +238,9 @@ func (g *Gateway) ListObjectsV2(request context.Context, in *s3.ListObjectsV2Inp
 	p, err := g.list(request, *in.Bucket, cut)
 	more, count := p.next != "", int32(len(p.objects)+len(p.prefixes))
 	out := s3response.ListObjectsV2Result{
-		Name: in.Bucket, Prefix: p.always(cut.Prefix), Delimiter: p.text(cut.Delimiter), StartAfter: p.text(value(in.StartAfter)), MaxKeys: in.MaxKeys, KeyCount: &count,
-		EncodingType: p.encoding, IsTruncated: &more, ContinuationToken: in.ContinuationToken,
+		Name: in.Bucket, Prefix: &cut.Prefix, Delimiter: omitEmpty(cut.Delimiter),
+		StartAfter: omitEmpty(value(in.StartAfter)), MaxKeys: in.MaxKeys, KeyCount: &count,
+		IsTruncated: &more, ContinuationToken: in.ContinuationToken,
 		Contents: p.contents(value(in.FetchOwner)), CommonPrefixes: p.prefixes,
 	}
 	if more {
@@ -264,9 +249,6 @@ func (g *Gateway) ListObjectsV2(request context.Context, in *s3.ListObjectsV2Inp
 	}
 	return out, err
 }
-
-// escapes converts query escaping to a form that all clients decode.
-var escapes = strings.NewReplacer("%2F", "/", "+", "%20")
 
 // noVersion is the version of every object.
 const noVersion = "null"
@@ -277,11 +259,12 @@ func (g *Gateway) ListObjectVersions(request context.Context, in *s3.ListObjectV
 	p, err := g.list(request, *in.Bucket, cut)
 	more, version, latest := p.next != "", noVersion, true
 	out := s3response.ListVersionsResult{
-		Name: in.Bucket, Prefix: p.always(cut.Prefix), Delimiter: p.text(cut.Delimiter), KeyMarker: p.always(cut.After), VersionIdMarker: in.VersionIdMarker, MaxKeys: in.MaxKeys,
-		EncodingType: p.encoding, IsTruncated: &more, CommonPrefixes: p.prefixes,
+		Name: in.Bucket, Prefix: &cut.Prefix, Delimiter: omitEmpty(cut.Delimiter),
+		KeyMarker: &cut.After, VersionIdMarker: in.VersionIdMarker, MaxKeys: in.MaxKeys,
+		IsTruncated: &more, CommonPrefixes: p.prefixes,
 	}
 	if more {
-		out.NextKeyMarker, out.NextVersionIdMarker = p.text(p.next), &version
+		out.NextKeyMarker, out.NextVersionIdMarker = omitEmpty(p.next), &version
 	}
 	for _, o := range p.contents(true) {
 		out.Versions = append(out.Versions, s3response.ObjectVersion{

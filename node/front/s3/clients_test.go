@@ -87,6 +87,27 @@ test -z "$(rclone lsd :s3:)"`},
 	}
 }
 
+func TestABodyMustMatchItsSignedHash(t *testing.T) {
+	testenv.Program(t, "curl")
+	s := newTestGateway(t)
+	out := s.run(t, "bash", "-ec", `
+put() { # SIGNED SENT PATH
+	hash=$(printf %s "$1" | sha256sum | cut -c-64)
+	curl -sS --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" \
+		-H "X-Amz-Content-Sha256: $hash" -o /dev/null -w '%{http_code} ' -X PUT -d "$2" "$AWS_ENDPOINT_URL/$3"
+}
+tags() { echo "<Tagging><TagSet><Tag><Key>k</Key><Value>$1</Value></Tag></TagSet></Tagging>"; }
+put '' '' my-bucket
+put a a my-bucket/k
+put a b my-bucket/k
+put "$(tags a)" "$(tags a)" 'my-bucket/k?tagging='
+put "$(tags a)" "$(tags b)" 'my-bucket/k?tagging='
+`)
+	if want := "200 200 400 200 400"; strings.TrimSpace(out) != want {
+		t.Errorf("the answers are %q, want %q", out, want)
+	}
+}
+
 // Covers a client that waits for 100 Continue, a chunked body, and a request from a page in a
 // browser.
 func TestContinueChunkedAndBrowserRequestsWork(t *testing.T) {

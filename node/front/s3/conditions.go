@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gofiber/fiber/v3"
 	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/metrics"
 	"github.com/versity/versitygw/s3err"
@@ -55,9 +56,26 @@ type conditions struct {
 	size                                     *int64
 }
 
+// hiddenHeader is the key under which a request keeps a header that the library must not see.
+type hiddenHeader string
+
+// hideConditions keeps a route's conditional headers from the library, which would refuse some valid ones.
+func hideConditions(r route) fiber.Handler {
+	return func(ctx fiber.Ctx) error {
+		for _, name := range supportedConditions[r.name] {
+			ctx.Locals(hiddenHeader(name), requestHeader(ctx.RequestCtx(), name))
+			ctx.Request().Header.Del(name)
+		}
+		return nil
+	}
+}
+
 // requestHeader returns a header of the request that the library passes to the backend. The values
 // of a repeated header are joined into one list.
 func requestHeader(request context.Context, name string) string {
+	if hidden, ok := request.Value(hiddenHeader(name)).(string); ok {
+		return hidden
+	}
 	var values []string
 	for _, v := range request.(*fasthttp.RequestCtx).Request.Header.PeekAll(name) {
 		values = append(values, cmp.Or(string(v), `""`)) // an empty condition fails

@@ -45,6 +45,16 @@ var missing = []feature{
 // declined are the header values that turn a feature off.
 var declined = []string{"x-amz-object-lock-legal-hold: off", "x-amz-bucket-object-lock-enabled: false", "x-amz-server-side-encryption-bucket-key-enabled: false"}
 
+// dropDeclined removes those headers, which the library would take as a request for the feature.
+// onlyOffered has refused their other values.
+func dropDeclined(ctx fiber.Ctx) error {
+	for _, header := range declined {
+		name, _, _ := strings.Cut(header, ":")
+		ctx.Request().Header.Del(name)
+	}
+	return nil
+}
+
 // notOffered returns the error for an unsupported feature. By is the part of the request that asks
 // for it.
 func notOffered(feature, by string) error {

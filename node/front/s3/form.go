@@ -5,6 +5,7 @@ import (
 	"crypto/hmac"
 	"errors"
 	"io"
+	"math"
 	"mime/multipart"
 	"net/http"
 	"net/url"
@@ -34,12 +35,12 @@ const maxFields = 64 << 10
 type form struct {
 	bucket string
 	fields map[string]string // by their names in lower case
-	policy *auth.POSTPolicy  // nil if the form is not signed
 	body   io.LimitedReader
 	parts  *multipart.Reader
 	file   io.Reader
 	size   int64 // bytes of the file read so far
 	least  int64 // the minimum size that the policy allows
+	most   int64 // the maximum size that the policy allows
 	ended  error
 }
 
@@ -54,7 +55,8 @@ func (g *Gateway) readForm(ctx fiber.Ctx) error {
 	if boundary == "" || ctx.Request().BodyStream() == nil {
 		return s3err.GetPreconditionFailedErr(s3err.ConditionPostBucket)
 	}
-	f := &form{bucket: ctx.Params("bucket"), fields: map[string]string{}, body: io.LimitedReader{R: ctx.Request().BodyStream(), N: maxFields}}
+	f := &form{bucket: ctx.Params("bucket"), fields: map[string]string{}, most: math.MaxInt64}
+	f.body = io.LimitedReader{R: ctx.Request().BodyStream(), N: maxFields}
 	f.parts = multipart.NewReader(&f.body, boundary)
 	if err := f.readFields(); err != nil {
 		return err
@@ -158,24 +160,24 @@ func (g *Gateway) verifyForm(ctx fiber.Ctx, f *form) error {
 		return s3err.GetSignatureDoesNotMatchErr(access, document, signature, "", "", "")
 	}
 	utils.ContextKeyAccount.Set(ctx, account)
-	if f.policy, err = auth.ParsePOSTPolicyBase64(document); err != nil {
+	policy, err := auth.ParsePOSTPolicyBase64(document)
+	if err != nil {
 		return err
 	}
-	for { // the size is not known yet: find the minimum that is allowed
-		var small s3err.EntityTooSmallError
-		if err := f.allows(f.least); !errors.As(err, &small) {
-			return err
-		}
-		f.least = small.MinSizeAllowed
-	}
+	f.least, f.most = policy.ContentLengthRange()
+	sent := auth.PostPolicyEvalInput{Bucket: f.bucket, Key: f.fields["key"], Fields: f.fields}
+	return cmp.Or(policy.Evaluate(sent), f.allows(f.least))
 }
 
-// allows evaluates the policy for a file of a size.
+// allows checks the size of a file against the policy.
 func (f *form) allows(size int64) error {
-	if f.policy == nil {
-		return nil
+	switch {
+	case size > f.most:
+		return s3err.GetEntityTooLargeErr(size, f.most)
+	case size < f.least:
+		return s3err.GetEntityTooSmallErr(size, f.least)
 	}
-	return f.policy.Evaluate(auth.PostPolicyEvalInput{Bucket: f.bucket, Key: f.fields["key"], ContentLength: size, Fields: f.fields})
+	return nil
 }
 
 // Read reads the file. It fails as soon as the size is beyond what the policy allows.

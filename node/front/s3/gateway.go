@@ -58,17 +58,14 @@ type Gateway struct {
 func New(cfg Config) *Gateway {
 	g := &Gateway{cfg: cfg, root: middlewares.RootUserConfig{Access: rand.Text(), Secret: rand.Text()}}
 	g.ctx, g.stop = context.WithCancel(context.Background())
-	g.app = fiber.New(fiber.Config{
+	g.app = fiber.NewWithCustomCtx(newLiteralPath, fiber.Config{
 		StreamRequestBody: true, DisablePreParseMultipartForm: true, ReadBufferSize: maxHeader, IdleTimeout: gateway.IdleTimeout,
-		Immutable:     true, // bucket and object names outlive their requests, in row keys
-		CaseSensitive: true, StrictRouting: true, ErrorHandler: g.failed,
+		Immutable:    true, // bucket and object names outlive their requests, in row keys
+		ErrorHandler: g.failed,
 	})
-	g.app.Use(recover.New(), rejectTruncatedBodies, g.keepPrivate, g.serveNoActivities, middlewares.DrainRequestBody(), middlewares.RequestIDs(), middlewares.SetDefaultValues(g.root, Region))
-	g.app.Use(g.noteUse, controllers.WrapMiddleware(middlewares.DecodeURL, nil, nil))
-	serve := g.router()
-	for _, path := range []string{"/", "/:bucket", "/:bucket/*"} {
-		g.app.All(path, serve)
-	}
+	g.app.Use(recover.New(), rejectTruncatedBodies, g.keepPrivate, g.serveNoActivities, middlewares.DrainRequestBody())
+	g.app.Use(middlewares.RequestIDs(), middlewares.SetDefaultValues(g.root, Region, false))
+	g.app.Use(g.noteUse, controllers.WrapMiddleware(decodePath, nil, nil), g.router())
 	return g
 }
 

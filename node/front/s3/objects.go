@@ -318,12 +318,14 @@ func (g *Gateway) GetObjectAttributes(request context.Context, in *s3.GetObjectA
 // partsCount is the key under which a request keeps the number of its object's parts.
 type partsCount struct{}
 
-// withPartsCount adds the number of parts to the library's reply to GetObjectAttributes, which has
-// no member for it.
+// withPartsCount adds the number of parts to the library's reply to GetObjectAttributes, and the members
+// that it omits if they are 0 or false.
 func withPartsCount(attributes controllers.Controller) controllers.Controller {
 	type parts struct {
-		*s3response.ObjectParts
-		PartsCount any
+		PartNumberMarker, NextPartNumberMarker, MaxParts int
+		IsTruncated                                      bool
+		Part                                             []types.ObjectPart
+		PartsCount                                       any
 	}
 	type counted struct {
 		XMLName xml.Name `xml:"GetObjectAttributesResponse"`
@@ -333,7 +335,10 @@ func withPartsCount(attributes controllers.Controller) controllers.Controller {
 	return func(ctx fiber.Ctx) (*controllers.Response, error) {
 		r, err := attributes(ctx)
 		if out, ok := r.Data.(s3response.GetObjectAttributesResponse); ok && out.ObjectParts != nil {
-			r.Data = counted{GetObjectAttributesResponse: out, ObjectParts: parts{out.ObjectParts, ctx.Locals(partsCount{})}}
+			p := out.ObjectParts
+			count := ctx.Locals(partsCount{})
+			whole := parts{p.PartNumberMarker, p.NextPartNumberMarker, p.MaxParts, p.IsTruncated, p.Parts, count}
+			r.Data = counted{GetObjectAttributesResponse: out, ObjectParts: whole}
 		}
 		return r, err
 	}

@@ -89,8 +89,12 @@ func (g *Gateway) GetBucketPolicy(request context.Context, name string) ([]byte,
 			return nil, g.s3Error(err, name, "")
 		}
 	}
+	actions := fmt.Appendf(nil, "%q", readOf(request).action)
+	if readOf(request).action == auth.GetObjectAttributesAction { // which needs both
+		actions = fmt.Appendf(nil, "[%s, %q]", actions, auth.GetObjectAction)
+	}
 	p.Statement = append(p.Statement, map[string]json.RawMessage{
-		"Effect": []byte(`"Allow"`), "Principal": []byte(`"*"`), "Action": fmt.Appendf(nil, "%q", readOf(request).action),
+		"Effect": []byte(`"Allow"`), "Principal": []byte(`"*"`), "Action": actions,
 		"Resource": fmt.Appendf(nil, `["%[1]s", "%[1]s/*"]`, auth.ResourceArnPrefix+name),
 	})
 	return json.Marshal(p)

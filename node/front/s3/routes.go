@@ -2,6 +2,8 @@ package s3
 
 import (
 	"cmp"
+	"errors"
+	"io"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -121,7 +123,7 @@ func reply(data any) *controllers.Response { return &controllers.Response{Data: 
 
 // router returns the handler of all requests.
 func (g *Gateway) router() fiber.Handler {
-	c := controllers.New(g, iamService{g}, nil, nil, nil, false, false, "", 0)
+	c := controllers.New(g, iamService{g}, nil, nil, nil, false, false, "", 0, auth.ListBucketsScopeOwned)
 	type place struct {
 		method, part string
 		at           level
@@ -182,12 +184,15 @@ func (g *Gateway) handler(r route) fiber.Handler {
 	} else {
 		steps = append(steps,
 			g.admitUnsigned,
-			middlewares.AuthorizePublicBucketAccess(g, r.name, r.needs, r.level, Region, stream),
+			g.authorizeUnsigned(r, stream),
 			g.verifyLink(stream),
 			unless(utils.ContextKeyAuthenticated, middlewares.VerifyPresignedV4Signature(g.root, iamService{g}, Region, stream)),
 			middlewares.VerifyV4Signature(g.root, iamService{g}, Region, stream, r.method != fiber.MethodHead, true),
 			queryAsHeaders,
 		)
+	}
+	if !stream {
+		steps = append(steps, readBody)
 	}
 	steps = append(steps, onlyOffered(r))
 	switch {
@@ -202,7 +207,8 @@ func (g *Gateway) handler(r route) fiber.Handler {
 	if r.name == metrics.ActionPutBucketPolicy {
 		steps = append(steps, func(ctx fiber.Ctx) error { return checkPolicy(ctx.BodyRaw()) })
 	}
-	return controllers.ProcessHandlers(r.do, r.name, &controllers.Services{}, append(steps, g.checkACL(r))...)
+	steps = append(steps, g.checkACL(r), hideConditions(r), dropDeclined)
+	return controllers.ProcessHandlers(r.do, r.name, &controllers.Services{}, steps...)
 }
 
 // unless skips a step if the request has a mark.
@@ -227,4 +233,21 @@ func limitBody(stream bool) fiber.Handler {
 		}
 		return nil
 	}
+}
+
+// readBody reads a short body into memory. The library compares a body with its signed hash only as it is read.
+func readBody(ctx fiber.Ctx) error {
+	verified, ok := utils.ContextKeyBodyReader.Get(ctx).(io.Reader)
+	if !ok { // the body is not signed
+		return nil
+	}
+	all, err := io.ReadAll(verified)
+	if _, refused := errors.AsType[s3err.S3Error](err); refused {
+		return err
+	}
+	if err != nil {
+		return s3err.GetAPIError(s3err.ErrIncompleteBody)
+	}
+	ctx.Request().SetBodyRaw(all)
+	return nil
 }

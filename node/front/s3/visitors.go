@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/metrics"
+	"github.com/versity/versitygw/s3api/middlewares"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 
@@ -45,10 +47,29 @@ func (g *Gateway) admitVisitor() error {
 // admitUnsigned applies admitVisitor to a request without a signature. It comes before the steps that
 // would reveal which buckets and objects exist. Those steps verify any signature.
 func (g *Gateway) admitUnsigned(ctx fiber.Ctx) error {
-	if ctx.Get(fiber.HeaderAuthorization) != "" || utils.IsPresignedURLAuth(ctx) {
+	if isSigned(ctx) {
 		return nil
 	}
 	return g.admitVisitor()
+}
+
+// authorizeUnsigned checks a request without a signature against the ACLs and the bucket's policy.
+func (g *Gateway) authorizeUnsigned(r route, stream bool) fiber.Handler {
+	if r.name == metrics.ActionGetObjectAttributes { // which the library would refuse even for a public object
+		r.name = metrics.ActionGetObject
+	}
+	authorize := middlewares.AuthorizePublicBucketAccess(g, r.name, r.needs, r.level, Region, stream)
+	return func(ctx fiber.Ctx) error {
+		// The only version is the object itself. Naming it must not get past a Deny of s3:GetObject.
+		if !isSigned(ctx) && ctx.Query("versionId") == noVersion {
+			ctx.Request().URI().QueryArgs().Del("versionId")
+		}
+		return authorize(ctx)
+	}
+}
+
+func isSigned(ctx fiber.Ctx) bool {
+	return ctx.Get(fiber.HeaderAuthorization) != "" || utils.IsPresignedURLAuth(ctx)
 }
 
 // keepPrivate keeps shared caches from storing the replies of a members-only community, whatever an

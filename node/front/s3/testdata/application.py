@@ -27,7 +27,7 @@ refused('InvalidBucketName', s3.create_bucket, Bucket='My_Bucket')
 assert names(s3.list_buckets(), 'Buckets', 'Name') == ['my-bucket'] and names(other.list_buckets(), 'Buckets', 'Name') == []
 
 # Keys are any UTF-8, and a file may have the name of a folder.
-odd = ['a', 'a/b', 'a//b', 'a/', '/lead', 'ä ö+&?%23#.txt', '日本/語', '..', '../x', 'tab\tand\nline', 'x' * 1024, 'é' * 512]
+odd = ['a', 'a/b', 'a//b', 'a/', '/lead', 'ä ö+&?%23#.txt', '日本/語', '..', '../x', '../../x', 'a/../a', 'a/.', '%61', 'tab\tand\nline', 'x' * 1024, 'é' * 512]
 for key in odd:
     s3.put_object(Bucket='my-bucket', Key=key, Body=key.encode())
 for key in odd:

@@ -26,7 +26,9 @@ def policy(*statements):
 # An object is public until it is replaced or made private, and only to be read.
 s3.put_object(Body=b'x', ACL='public-read', **at)
 assert public(**at) and [g['Grantee']['Type'] for g in s3.get_object_acl(**at)['Grants']] == ['Group', 'CanonicalUser']
+assert stranger.get_object(VersionId='null', **at)['Body'].read() == b'x'
 for who in (stranger, other):
+    assert who.get_object_attributes(ObjectAttributes=['ObjectSize'], **at)['ObjectSize'] == 1
     for call in (who.delete_object, who.put_object, who.get_object_acl, who.get_object_tagging):
         refused('AccessDenied', call, **at)
     refused('AccessDenied', who.put_object_acl, ACL='private', **at)
@@ -55,6 +57,12 @@ stranger.head_bucket(Bucket='open')
 s3.create_bucket(Bucket='closed', ObjectOwnership='BucketOwnerEnforced')
 refused('AccessControlListNotSupported', s3.put_object, Bucket='closed', Key='k', ACL='public-read')
 refused('AccessControlListNotSupported', s3.put_bucket_acl, Bucket='closed', ACL='public-read')
+
+# A stranger does not get past a Deny by naming the object's only version.
+policy({'Effect': 'Allow', 'Principal': '*', 'Action': 's3:*'}, {'Effect': 'Deny', 'Principal': '*', 'Action': ['s3:GetObject', 's3:DeleteObject']})
+for call in (stranger.get_object, stranger.delete_object):
+    refused('AccessDenied', call, VersionId='null', **at)
+refused('AccessDenied', other.copy_object, Bucket='elsewhere', Key='k', CopySource=dict(VersionId='null', **at))
 
 # A Deny wins over an ACL, and the right to write is not the right to publish.
 policy({'Effect': 'Deny', 'Principal': '*', 'Action': 's3:GetObject'}, {'Effect': 'Allow', 'Principal': '*', 'Action': 's3:PutObject', 'Resource': f'arn:aws:s3:::{B}/inbox/*'})
