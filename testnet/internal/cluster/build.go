@@ -39,6 +39,9 @@ func BuildCommit(ctx context.Context, commit, binary string) (id string, err err
 	if err != nil {
 		return "", err
 	}
+	if err := updateJSON(ctx, source); err != nil {
+		return "", err
+	}
 	list := exec.CommandContext(ctx, "go", "list", "-deps", "./cmd/grapevine")
 	list.Dir = source
 	if out, err := list.CombinedOutput(); err != nil {
@@ -50,6 +53,25 @@ func BuildCommit(ctx context.Context, commit, binary string) (id string, err err
 		return "", fmt.Errorf("build cmd/grapevine of %s: %w\n%s", id, err, out)
 	}
 	return id, nil
+}
+
+// updateJSON lets a release compile that requires the prototype of encoding/json/v2 in a version that Go 1.27
+// rejects. The version that replaces it forwards to the standard library.
+func updateJSON(ctx context.Context, source string) error {
+	const module = "github.com/go-json-experiment/json"
+	requirements, err := os.ReadFile(filepath.Join(source, "go.mod"))
+	if err != nil {
+		return fmt.Errorf("cluster: %w", err)
+	}
+	if !strings.Contains(string(requirements), module+" v0.") {
+		return nil
+	}
+	get := exec.CommandContext(ctx, "go", "get", module+"@v1.27.2")
+	get.Dir = source
+	if out, err := get.CombinedOutput(); err != nil {
+		return fmt.Errorf("%w: %s: %w\n%s", ErrNotHere, module, err, out)
+	}
+	return nil
 }
 
 // sourceOf returns a directory with the files of a commit. The path is always the same, since
