@@ -126,6 +126,16 @@ func TestVideoIsStoredUnchanged(t *testing.T) {
 	}
 }
 
+// The file was made with ffmpeg.
+func TestAnAnimatedPNGIsAPicture(t *testing.T) {
+	w := newWorld(t)
+	file, err := os.ReadFile("testdata/red.apng")
+	w.must(err)
+	if m := w.upload(w.ann, file); m.Type != "image/png" || m.Width != 8 || m.Height != 6 {
+		t.Errorf("the file became %+v", m)
+	}
+}
+
 // The files were made with ffmpeg. All are one second long, and the videos have 64 × 48 pixels.
 func TestRecordingTypeIsDeterminedByTracks(t *testing.T) {
 	w := newWorld(t)

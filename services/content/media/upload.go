@@ -18,7 +18,7 @@ import (
 	"grapevine/store"
 )
 
-const matroska = "video/x-matroska"
+const matroska = "video/matroska"
 
 // playableTypes holds the video and audio containers that browsers play, keyed by their names in
 // the mimetype library.
@@ -94,7 +94,7 @@ func detectType(r *bufio.Reader) (string, error) {
 		return "", social.InvalidField("file", "is empty").WithCode(social.CodeFileUnreadable)
 	}
 	kind := mimetype.Detect(head).String()
-	if kind == "image/vnd.mozilla.apng" {
+	if kind == "image/apng" {
 		kind = pictures.PNG
 	}
 	if strings.HasPrefix(kind, "image/hei") {
@@ -103,6 +103,9 @@ func detectType(r *bufio.Reader) (string, error) {
 	if playableTypes[kind] == "" && !pictures.Supports(kind) {
 		if len(head) >= 8 && string(head[4:8]) == "ftyp" { // any other brand of MP4, such as 3GP and M4V
 			return "video/mp4", nil
+		}
+		if bytes.HasPrefix(head, []byte("ID3")) { // the library rejects an empty tag
+			return "audio/mpeg", nil
 		}
 		return "", social.InvalidField("file",
 			"is %s; supported formats are JPEG, PNG, GIF, WebP, HEIC and AVIF for images, MP4 and WebM for video, "+
