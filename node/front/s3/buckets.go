@@ -2,6 +2,7 @@ package s3
 
 import (
 	"context"
+	"encoding/xml"
 	"net/url"
 	"slices"
 	"strings"
@@ -9,8 +10,10 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3api/controllers"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
@@ -109,9 +112,26 @@ func (g *Gateway) GetBucketCors(request context.Context, name string) ([]byte, e
 	return b.CORS, err
 }
 
-// PutBucketCors implements backend.Backend.
-func (g *Gateway) PutBucketCors(request context.Context, name string, cors []byte) error {
-	return g.set(request, name, schema.FieldBucketCORS, cors)
+// putCORS answers PutBucketCors. The library's handler refuses wildcards in headers that browsers accept.
+func (g *Gateway) putCORS(ctx fiber.Ctx) (*controllers.Response, error) {
+	if err := g.authorize(ctx, auth.PutBucketCorsAction, auth.PermissionWrite); err != nil {
+		return reply(nil), err
+	}
+	var cors auth.CORSConfiguration
+	if xml.Unmarshal(ctx.BodyRaw(), &cors) != nil {
+		return reply(nil), s3err.GetAPIError(s3err.ErrMalformedXML)
+	}
+	for _, rule := range cors.Rules {
+		for _, headers := range [][]auth.CORSHeader{rule.AllowedHeaders, rule.ExposeHeaders} {
+			for i, header := range headers {
+				headers[i] = auth.CORSHeader(strings.ReplaceAll(header.String(), "*", "x"))
+			}
+		}
+	}
+	if err := cors.Validate(); err != nil {
+		return reply(nil), err
+	}
+	return reply(nil), g.set(ctx.RequestCtx(), ctx.Params("bucket"), schema.FieldBucketCORS, ctx.BodyRaw())
 }
 
 // DeleteBucketCors implements backend.Backend.

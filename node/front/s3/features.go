@@ -45,9 +45,12 @@ var missing = []feature{
 // declined are the header values that turn a feature off.
 var declined = []string{"x-amz-object-lock-legal-hold: off", "x-amz-bucket-object-lock-enabled: false", "x-amz-server-side-encryption-bucket-key-enabled: false"}
 
-// dropDeclined removes those headers, which the library would take as a request for the feature.
-// onlyOffered has refused their other values.
+// dropDeclined removes those headers and an empty versionId, which the library would take as requests for
+// a feature. onlyOffered has refused the headers' other values.
 func dropDeclined(ctx fiber.Ctx) error {
+	if ctx.Query("versionId") == "" {
+		ctx.Request().URI().QueryArgs().Del("versionId")
+	}
 	for _, header := range declined {
 		name, _, _ := strings.Cut(header, ":")
 		ctx.Request().Header.Del(name)

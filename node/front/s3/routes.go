@@ -71,7 +71,7 @@ func (g *Gateway) offered(c controllers.S3ApiController) []route {
 		{"DELETE", bucket, "policy", false, c.DeleteBucketPolicy, metrics.ActionDeleteBucketPolicy, auth.PutBucketPolicyAction, write, short},
 		{"GET", bucket, "policyStatus", false, c.GetBucketPolicyStatus, metrics.ActionGetBucketPolicyStatus, auth.GetBucketPolicyStatusAction, read, short},
 		{"GET", bucket, "cors", false, c.GetBucketCors, metrics.ActionGetBucketCors, auth.GetBucketCorsAction, read, short},
-		{"PUT", bucket, "cors", false, c.PutBucketCors, metrics.ActionPutBucketCors, auth.PutBucketCorsAction, write, checked},
+		{"PUT", bucket, "cors", false, g.putCORS, metrics.ActionPutBucketCors, auth.PutBucketCorsAction, write, checked},
 		{"DELETE", bucket, "cors", false, c.DeleteBucketCors, metrics.ActionDeleteBucketCors, auth.PutBucketCorsAction, write, short},
 		{"GET", bucket, "tagging", false, c.GetBucketTagging, metrics.ActionGetBucketTagging, auth.GetBucketTaggingAction, read, short},
 		{"PUT", bucket, "tagging", false, c.PutBucketTagging, metrics.ActionPutBucketTagging, auth.PutBucketTaggingAction, write, checked},

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/metrics"
 	"github.com/versity/versitygw/s3api/middlewares"
 	"github.com/versity/versitygw/s3api/utils"
@@ -55,13 +56,25 @@ func (g *Gateway) admitUnsigned(ctx fiber.Ctx) error {
 
 // authorizeUnsigned checks a request without a signature against the ACLs and the bucket's policy.
 func (g *Gateway) authorizeUnsigned(r route, stream bool) fiber.Handler {
-	if r.name == metrics.ActionGetObjectAttributes { // which the library would refuse even for a public object
-		r.name = metrics.ActionGetObject
+	needs, attributes := []auth.Action{r.needs}, r.name == metrics.ActionGetObjectAttributes
+	if attributes { // the library would refuse them even for a public object
+		r.name, needs = metrics.ActionGetObject, auth.ObjectAttributesActions("")
 	}
 	authorize := middlewares.AuthorizePublicBucketAccess(g, r.name, r.needs, r.level, Region, stream)
 	return func(ctx fiber.Ctx) error {
-		// The only version is the object itself. Naming it must not get past a Deny of s3:GetObject.
-		if !isSigned(ctx) && ctx.Query("versionId") == noVersion {
+		if isSigned(ctx) {
+			return nil
+		}
+		// The only version is the object itself. The library would check s3:GetObjectVersion instead of
+		// s3:GetObject, and so miss a Deny of the latter.
+		namesVersion := ctx.Query("versionId") == noVersion
+		if namesVersion || attributes {
+			name, key := target(ctx)
+			if err := auth.VerifyPublicAccess(ctx, g, needs, r.level, name, key); err != nil {
+				return err
+			}
+		}
+		if namesVersion {
 			ctx.Request().URI().QueryArgs().Del("versionId")
 		}
 		return authorize(ctx)

@@ -63,6 +63,19 @@ policy({'Effect': 'Allow', 'Principal': '*', 'Action': 's3:*'}, {'Effect': 'Deny
 for call in (stranger.get_object, stranger.delete_object):
     refused('AccessDenied', call, VersionId='null', **at)
 refused('AccessDenied', other.copy_object, Bucket='elsewhere', Key='k', CopySource=dict(VersionId='null', **at))
+for who in (stranger, other):
+    refused('AccessDenied', who.get_object_attributes, ObjectAttributes=['ETag'], **at)
+policy({'Effect': 'Allow', 'Principal': '*', 'Action': 's3:*'}, {'Effect': 'Deny', 'Principal': '*', 'Action': 's3:*', 'Condition': {'Null': {'s3:VersionId': 'false'}}})
+refused('AccessDenied', stranger.get_object, VersionId='null', **at)
+assert public(**at) and s3.head_object(VersionId='', **at)['ContentLength'] == 1
+
+# Headers in CORS rules may have wildcards.
+rule = {'AllowedOrigins': ['*'], 'AllowedMethods': ['GET'], 'AllowedHeaders': ['*-*'], 'ExposeHeaders': ['*']}
+s3.put_bucket_cors(Bucket='open', CORSConfiguration={'CORSRules': [rule]})
+assert s3.get_bucket_cors(Bucket='open')['CORSRules'] == [rule]
+refused('InvalidRequest', s3.put_bucket_cors, Bucket='open', CORSConfiguration={'CORSRules': [rule | {'ExposeHeaders': ['a b']}]})
+for who in (stranger, other):
+    refused('AccessDenied', who.put_bucket_cors, Bucket='open', CORSConfiguration={'CORSRules': [rule]})
 
 # A Deny wins over an ACL, and the right to write is not the right to publish.
 policy({'Effect': 'Deny', 'Principal': '*', 'Action': 's3:GetObject'}, {'Effect': 'Allow', 'Principal': '*', 'Action': 's3:PutObject', 'Resource': f'arn:aws:s3:::{B}/inbox/*'})
