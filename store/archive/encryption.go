@@ -41,6 +41,7 @@ func ParseRecipients(keys []string) (Recipients, error) {
 	}
 	var r Recipients
 	for i, key := range keys {
+		//nolint:staticcheck // operators have X25519 keys, which the replacement refuses
 		parsed, err := age.ParseRecipients(strings.NewReader(key))
 		if err != nil {
 			return Recipients{}, fmt.Errorf("key %d is not an age public key; use the line that starts with age1, which `age-keygen -y FILE` prints", i+1)

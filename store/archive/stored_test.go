@@ -37,7 +37,7 @@ func (c cutOff) Open(context.Context, string) (io.ReadCloser, error) {
 
 func newKey(t *testing.T) (archive.Recipients, archive.Identities) {
 	t.Helper()
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateX25519Identity() //nolint:staticcheck // the kind of key that most operators have
 	if err != nil {
 		t.Fatal(err)
 	}
