@@ -240,6 +240,25 @@ func TestSteadyRequiresAllMembersReachableForAWhile(t *testing.T) {
 	})
 }
 
+// A node is out of the ring before the owners have its last writes, so a row that they lack may still arrive.
+func TestAClusterIsNotSteadyUntilALeavingNodeHasStopped(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(c *cluster) {
+		leaver := c.on(id(2))
+		if err := leaver.Leave(); err != nil {
+			t.Fatal(err)
+		}
+		<-leaver.Left()
+		if time.Sleep(time.Minute); c.on(id(0)).Steady() {
+			t.Error("it is steady while the node runs")
+		}
+		c.crash(id(2))
+		if time.Sleep(time.Minute); !c.on(id(0)).Steady() {
+			t.Error("it is not steady after the node has stopped")
+		}
+	})
+}
+
 func TestCancelledWriteStopsWaitingForCopies(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, simnet.Options{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond}, func(c *cluster) {

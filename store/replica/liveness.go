@@ -27,17 +27,29 @@ func (nw *network) isLeader(node p2p.NodeID, p store.Partition) bool {
 // steadyAfter is how long catching up may take to begin once a peer becomes reachable.
 const steadyAfter = 10 * time.Second
 
-// Steady reports whether all members are reachable, and neither reachability nor the ring has
-// changed within steadyAfter.
+// Steady reports whether all members are reachable, none is handing over its last writes, and neither
+// reachability nor the ring has changed within steadyAfter.
 func (nw *network) Steady() bool {
-	return time.Since(nw.started)-time.Duration(nw.topologyChanged.Load()) >= steadyAfter && nw.reachesAll()
+	unchanged := time.Since(nw.started)-time.Duration(nw.topologyChanged.Load()) >= steadyAfter
+	return unchanged && nw.noMember(func(m ring.Member) bool { return nw.isMissing(m) || nw.handsOver(m) })
+}
+
+// handsOver reports whether a member is gone from the ring but still runs, which it does until the owners have
+// all its writes. Reads no longer ask it. It may also have returned as an edge node, which has no data.
+func (nw *network) handsOver(m ring.Member) bool {
+	isEdge := func(known p2p.Member) bool { return known.ID == m.Node && known.Edge }
+	return m.State == ring.Gone && nw.cfg.Members.Alive(m.Node) && !slices.ContainsFunc(nw.cfg.Members.Members(), isEdge)
 }
 
 // reachesAll reports whether all members are reachable.
-func (nw *network) reachesAll() bool {
+func (nw *network) reachesAll() bool { return nw.noMember(nw.isMissing) }
+
+func (nw *network) isMissing(m ring.Member) bool { return m.State != ring.Gone && !nw.alive(m.Node) }
+
+// noMember reports whether the ring is known, and none of its members matches.
+func (nw *network) noMember(matches func(ring.Member) bool) bool {
 	place := nw.placement.Load()
-	isMissing := func(m ring.Member) bool { return m.State != ring.Gone && !nw.alive(m.Node) }
-	return place != nil && !slices.ContainsFunc(place.ring.View().Members(), isMissing)
+	return place != nil && !slices.ContainsFunc(place.ring.View().Members(), matches)
 }
 
 // StableFor returns the time since the ring or the reachability of a member last changed.
