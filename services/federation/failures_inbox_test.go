@@ -109,6 +109,42 @@ func TestAFollowIsNotRejectedWhileItsOnlyCopyIsUnreachable(t *testing.T) {
 	})
 }
 
+// Fan-out's job has replaced the one that was written with the activity, and has arrived before it.
+func TestAFollowIsAcceptedIfItsActivityArrivesAfterItsJob(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
+		m.deliver(zoe, zoe.Activity("Create", zoe.Note("hello")), 0)
+		m.idle()
+		follower := social.RemoteID(zoe.URI)
+		write := func(mutation store.Mutation) {
+			_, err := m.Nodes[0].Store().Write(m.T.Context(), store.Write{Mutations: []store.Mutation{mutation}})
+			m.must(err)
+		}
+
+		// A node that owns neither row is cut off, so that its return makes no fan-out repeat the job.
+		r := m.Nodes[0].Store().Ring()
+		away := m.Nodes[1+slices.IndexFunc(m.Nodes[1:], func(n *simcluster.Node) bool {
+			return !r.Owns(n.Name, r.PartitionOf(schema.User(follower).Slot))
+		})]
+		for _, n := range m.Nodes {
+			m.Net.Partition([]p2p.NodeID{away.Name}, []p2p.NodeID{n.Name})
+		}
+		time.Sleep(10 * time.Second)
+		write(store.Mutation{Key: schema.Following(follower, ada.ID), Op: store.Put})
+		time.Sleep(time.Minute)
+		follow := schema.ReceivedActivity{ID: zoe.URI + "/follows/1", Type: "Follow", Target: ada.ID}
+		write(follow.Put(follow.LatestKey(follower)))
+		m.Net.Heal()
+
+		m.wantGot("", zoe.Server)
+		if len(zoe.Inbox()) == 0 {
+			t.Error("the follow was not accepted")
+		}
+	})
+}
+
 func TestADeletionOnOneSideOfASplitBeatsACreationOnTheOther(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {

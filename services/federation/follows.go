@@ -8,6 +8,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -46,8 +47,11 @@ func (c outbox) answerFollow(ctx context.Context, j job, a attempt) error {
 	}
 	key := received{Type: "Follow", Target: member}.LatestKey(follower.ID)
 	follow, at, err := c.readReceived(consistency.Majority(ctx), key)
-	if err != nil || at == 0 {
+	if err != nil {
 		return err
+	}
+	if at == 0 {
+		return c.awaitActivity(ctx, follower.ID, member)
 	}
 	if err := c.endIfForbidden(ctx, follower, member); err != nil {
 		return err
@@ -68,6 +72,19 @@ func (c outbox) answerFollow(ctx context.Context, j job, a attempt) error {
 		return err
 	}
 	return c.write(ctx, store.Mutation{Key: key, Op: store.Remove})
+}
+
+// awaitActivity postpones the answer to a follow whose activity may be on a node that reads do not reach. The job
+// that was written with the activity cannot be relied on, since fan-out may have replaced it with this one.
+func (c outbox) awaitActivity(ctx context.Context, follower, member string) error {
+	if c.cfg.Steady() {
+		return nil
+	}
+	follows, asked, err := c.followState(ctx, follower, member)
+	if err != nil || !follows && asked == 0 {
+		return err
+	}
+	return missing{social.Errorf(social.NotFound, "the activity of the follow has not arrived")}
 }
 
 // followHasEnded is hasEnded for a Reject, which is final. A node that is down may have the follow although it is no
