@@ -27,6 +27,18 @@ var address = sync.OnceValue(func() *regexp.Regexp {
 	return found
 })
 
+// findAddress returns where address first matches. Most links are plain, and need no regular expression,
+// which would be most of the cost of reading their post.
+func findAddress(s string) []int {
+	isAlphanumeric := func(r rune) bool { return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' }
+	isSpecial := func(r rune) bool { return !isAlphanumeric(r) && !strings.ContainsRune("./-_?=&%", r) }
+	rest, isWeb := strings.CutPrefix(s, "https://")
+	if isWeb && !strings.ContainsFunc(rest, isSpecial) && isAlphanumeric(rune(s[len(s)-1])) {
+		return []int{0, len(s)}
+	}
+	return address().FindStringIndex(s)
+}
+
 // links returns up to limit links and other addresses in a text, in order.
 func links(s string, limit int) []link {
 	var all []link
@@ -78,7 +90,7 @@ func appendLinks(all []link, s string, at, end, limit int) []link {
 	for at < end && len(all) < limit {
 		from, to := end, end
 		if strings.Contains(s[at:end], "://") {
-			if found := address().FindStringIndex(s[at:end]); found != nil {
+			if found := findAddress(s[at:end]); found != nil {
 				from = at + found[0]
 				to = from + len(unquoted(s[:from], trimAfterHost(s[from:at+found[1]])))
 			}
