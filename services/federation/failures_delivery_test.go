@@ -210,38 +210,6 @@ func TestALateCreateDoesNotReplaceAPendingDelete(t *testing.T) {
 	})
 }
 
-func TestAFollowThatOutlivesItsUndoInASplitIsSentAgain(t *testing.T) {
-	t.Parallel()
-	sharded.simulateNoMaster(t, func(m noMaster) {
-		m.federate()
-		ada, zoe, ctx := m.SignUp(0, "ada"), m.remote("near.example"), m.T.Context()
-		m.deliver(zoe, zoe.Activity("Create", zoe.Note("hello")), 0)
-		m.idle()
-		followed := social.RemoteID(zoe.URI)
-		m.Expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/me/following/"+followed, nil, nil)
-		m.wantGot("Follow", zoe.Server)
-		sent := schema.Sent(ada.ID, schema.SendFollow, followed)
-		record, _ := mustValue(m.Nodes[4].Store().GetMany(ctx, []store.Key{sent}))[0].Last()
-
-		m.split()
-		// What the other side's leader writes if it has not seen that the Follow was sent, and then gets the Accept.
-		mustValue(m.Nodes[4].Store().Write(ctx, store.Write{Mutations: []store.Mutation{
-			{Key: sent, Op: store.Put, Value: record.Value}, {Key: schema.Following(ada.ID, followed), Op: store.Put},
-		}}))
-		m.Expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/users/me/following/"+followed, nil, nil)
-		m.within(time.Minute, zoe.Server, "Follow Undo")
-		m.Net.Heal()
-
-		m.idle()
-		got := slices.CompactFunc(zoe.Inbox(), func(a, b fediverse.Delivery) bool {
-			return a.Activity.ID == b.Activity.ID // both sides' leaders may deliver it
-		})
-		if len(got) != 3 || got[2].Activity.Type != "Follow" || got[2].Activity.ID == got[0].Activity.ID {
-			t.Errorf("got %s, want a new Follow after the Undo", m.got(zoe.Server))
-		}
-	})
-}
-
 func TestADeletionIsSentOnceAndOnlyForAPost(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {

@@ -66,6 +66,23 @@ func (m noMaster) remote(host string) *fediverse.Account {
 	return m.web.NewServer(host).NewAccount("zoe")
 }
 
+// memberAndRemote turns federation on, and returns a member and a remote account that the cluster knows.
+func (m noMaster) memberAndRemote() (*account, *fediverse.Account) {
+	m.T.Helper()
+	m.federate()
+	ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
+	m.deliver(zoe, zoe.Activity("Create", zoe.Note("hello")), 0)
+	m.idle()
+	return ada, zoe
+}
+
+// write stores rows through a node, as its services would.
+func (m noMaster) write(i int, ms ...store.Mutation) {
+	m.T.Helper()
+	_, err := m.Nodes[i].Store().Write(m.T.Context(), store.Write{Mutations: ms})
+	m.must(err)
+}
+
 // deliver posts an activity to the inbox on each of some nodes.
 func (m noMaster) deliver(from *fediverse.Account, activity fediverse.Doc, nodes ...int) {
 	m.T.Helper()
@@ -99,6 +116,19 @@ func (m noMaster) followedBy(who *account, followers ...*fediverse.Account) {
 func (m noMaster) split() {
 	m.Converge()
 	m.Net.Partition([]p2p.NodeID{m.Nodes[0].Name, m.Nodes[1].Name, m.Nodes[2].Name}, []p2p.NodeID{m.Nodes[3].Name, m.Nodes[4].Name})
+	time.Sleep(10 * time.Second)
+}
+
+// cutOffBystander makes the cluster unsteady. It cuts off a node other than 0 that does not own a slot, so that
+// its return makes no fan-out repeat that slot's jobs.
+func (m noMaster) cutOffBystander(slot store.Slot) {
+	away := 1
+	for m.OwnsSlot(away, slot) {
+		away++
+	}
+	for _, n := range m.Nodes {
+		m.Net.Partition([]p2p.NodeID{m.Nodes[away].Name}, []p2p.NodeID{n.Name})
+	}
 	time.Sleep(10 * time.Second)
 }
 

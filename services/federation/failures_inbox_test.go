@@ -77,27 +77,20 @@ func TestAnActivityMakesOneRowWhicheverNodesGetIt(t *testing.T) {
 func TestAFollowIsNotRejectedWhileItsOnlyCopyIsUnreachable(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
-		m.federate()
-		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
-		m.deliver(zoe, zoe.Activity("Create", zoe.Note("hello")), 0)
-		m.idle()
+		ada, zoe := m.memberAndRemote()
 		follower := social.RemoteID(zoe.URI)
 		r := m.Nodes[0].Store().Ring()
 		owner := r.Owners(r.PartitionOf(schema.User(follower).Slot))[0]
 		holder := slices.IndexFunc(m.Nodes, func(n *simcluster.Node) bool { return n.Name == owner })
-		write := func(node int, ms ...store.Mutation) {
-			_, err := m.Nodes[node].Store().Write(m.T.Context(), store.Write{Mutations: ms})
-			m.must(err)
-		}
 
 		// The two writes of the inbox, between which the owner that took the first is cut off.
 		for _, n := range m.Nodes {
 			m.Net.Partition([]p2p.NodeID{owner}, []p2p.NodeID{n.Name})
 		}
 		time.Sleep(5 * time.Second)
-		write(holder, store.Mutation{Key: schema.Following(follower, ada.ID), Op: store.Put})
+		m.write(holder, store.Mutation{Key: schema.Following(follower, ada.ID), Op: store.Put})
 		follow := schema.ReceivedActivity{ID: zoe.URI + "/follows/1", Type: "Follow", Target: ada.ID}
-		write(0, store.Mutation{Key: follow.LatestKey(follower), Op: store.Put, Value: schema.Document(follow)},
+		m.write(0, store.Mutation{Key: follow.LatestKey(follower), Op: store.Put, Value: schema.Document(follow)},
 			schema.FederationJob{Actor: follower, Kind: schema.AnswerFollow, Subject: ada.ID}.Put())
 		time.Sleep(time.Minute)
 		m.Net.Heal()
@@ -113,29 +106,13 @@ func TestAFollowIsNotRejectedWhileItsOnlyCopyIsUnreachable(t *testing.T) {
 func TestAFollowIsAcceptedIfItsActivityArrivesAfterItsJob(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
-		m.federate()
-		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
-		m.deliver(zoe, zoe.Activity("Create", zoe.Note("hello")), 0)
-		m.idle()
+		ada, zoe := m.memberAndRemote()
 		follower := social.RemoteID(zoe.URI)
-		write := func(mutation store.Mutation) {
-			_, err := m.Nodes[0].Store().Write(m.T.Context(), store.Write{Mutations: []store.Mutation{mutation}})
-			m.must(err)
-		}
-
-		// A node that owns neither row is cut off, so that its return makes no fan-out repeat the job.
-		r := m.Nodes[0].Store().Ring()
-		away := m.Nodes[1+slices.IndexFunc(m.Nodes[1:], func(n *simcluster.Node) bool {
-			return !r.Owns(n.Name, r.PartitionOf(schema.User(follower).Slot))
-		})]
-		for _, n := range m.Nodes {
-			m.Net.Partition([]p2p.NodeID{away.Name}, []p2p.NodeID{n.Name})
-		}
-		time.Sleep(10 * time.Second)
-		write(store.Mutation{Key: schema.Following(follower, ada.ID), Op: store.Put})
+		m.cutOffBystander(schema.User(follower).Slot)
+		m.write(0, store.Mutation{Key: schema.Following(follower, ada.ID), Op: store.Put})
 		time.Sleep(time.Minute)
 		follow := schema.ReceivedActivity{ID: zoe.URI + "/follows/1", Type: "Follow", Target: ada.ID}
-		write(follow.Put(follow.LatestKey(follower)))
+		m.write(0, follow.Put(follow.LatestKey(follower)))
 		m.Net.Heal()
 
 		m.wantGot("", zoe.Server)

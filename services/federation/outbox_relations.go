@@ -66,7 +66,7 @@ func (c outbox) remotePost(ctx context.Context, id string) (social.Post, account
 
 func (c outbox) sendFollow(ctx context.Context, j job) error {
 	if j.Undone != "" {
-		return c.forgetUndone(ctx, j)
+		return c.completeUndo(ctx, j)
 	}
 	follows, asked, err := c.followState(ctx, j.Actor, j.Subject)
 	if follows {
@@ -82,13 +82,14 @@ func (c outbox) sendFollow(ctx context.Context, j job) error {
 	return c.sendRelation(ctx, j, "Follow", asked)
 }
 
-// forgetUndone removes the record of a Follow that was undone, until all nodes are reachable. The other side of a
-// split may have recorded it too, and fan-out would then not notice if the follow has outlived its Undo.
-func (c outbox) forgetUndone(ctx context.Context, j job) error {
+// completeUndo undoes a Follow whenever it finds its record, until all nodes are reachable. The first attempt may
+// have failed, or the other side of a split may have recorded the Follow too. Fan-out notices that a follow has
+// outlived its Undo only when the record is removed.
+func (c outbox) completeUndo(ctx context.Context, j job) error {
 	isSteady := c.cfg.Steady()
 	s, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject)
 	if err == nil && s.ID == j.Undone {
-		err = c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove})
+		err = c.sendUndo(ctx, j, s)
 	}
 	if err = unlessRefused(err); err != nil || isSteady {
 		return err
@@ -183,6 +184,16 @@ func (c outbox) undo(ctx context.Context, j job) error {
 	if ended, err := c.hasEnded(ctx, j); err != nil || !ended {
 		return err
 	}
+	if j.Kind == schema.SendFollow { // an Accept can bring the follow back before this job is repeated
+		if err := c.write(ctx, job{Actor: j.Actor, Kind: j.Kind, Subject: j.Subject, Undone: s.ID}.Put()); err != nil {
+			return err
+		}
+	}
+	return c.sendUndo(ctx, j, s)
+}
+
+// sendUndo delivers the Undo of a sent activity, and then removes its record.
+func (c outbox) sendUndo(ctx context.Context, j job, s sent) error {
 	original, err := schema.DecodeDocumentValue[doc](s.Activity)
 	if err != nil {
 		return err
@@ -196,11 +207,7 @@ func (c outbox) undo(ctx context.Context, j job) error {
 	if err := c.retract(ctx, j, s, topicOf(j), undo); err != nil {
 		return err
 	}
-	ms := []store.Mutation{{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove}}
-	if j.Kind == schema.SendFollow && !c.cfg.Steady() {
-		ms = append(ms, job{Actor: j.Actor, Kind: j.Kind, Subject: j.Subject, Undone: s.ID}.Put())
-	}
-	return c.write(ctx, ms...)
+	return c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove})
 }
 
 // hasEnded reports whether the missing action of a job was removed. Unless fan-out has seen that, it may

@@ -128,20 +128,16 @@ func (d *derivation) likeJobs(user, post string, liked crdt.Row) ([]job, error) 
 	return when(sent.Exists(), like), err
 }
 
-// undoJobs returns the job for an activity that was recorded after its action had ended. Both rows are in
-// the member's slot, so the later change sees the earlier.
+// undoJobs returns the job for an activity that was recorded after its action had ended, or for a follow or
+// request that has outlived its record. Both rows are in the member's slot, so the later change sees the earlier.
 func (d *derivation) undoJobs(k store.Key, sent crdt.Row) ([]job, error) {
 	j := schema.SplitSent(k)
-	if j.Kind == schema.SendFollow && !sent.Exists() { // the reverse: a follow that has outlived its Undo
-		following, err := d.get(schema.Following(j.Actor, j.Subject))
-		return when(following.Exists(), j), err
-	}
 	action := j.Action()
-	if action == nil || !sent.Exists() {
+	if action == nil || !sent.Exists() && j.Kind != schema.SendFollow {
 		return nil, nil
 	}
 	rows, err := d.rows.GetMany(d.reads, action)
-	return when(!slices.ContainsFunc(rows, crdt.Row.Exists), j), err
+	return when(slices.ContainsFunc(rows, crdt.Row.Exists) != sent.Exists(), j), err
 }
 
 // profileJobs returns the job for a changed profile. No other server knows an account that has just signed up.

@@ -177,7 +177,7 @@ type FederationJob struct {
 	Relays bool `json:"relays,omitempty"`
 	// Ended is set if the job follows from the removal of a row of Action, or from the refusal of a Follow.
 	Ended bool `json:"ended,omitempty"`
-	// Undone is the ID of a Follow whose Undo was sent while nodes were unreachable.
+	// Undone is the ID of a Follow whose Undo may have been sent.
 	Undone string `json:"undone,omitempty"`
 	// Forwarded is set if a third server has passed the post on as a new one.
 	Forwarded bool `json:"forwarded,omitempty"`

@@ -1,0 +1,134 @@
+package federation_test
+
+import (
+	"bytes"
+	"context"
+	"net/http"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"grapevine/node"
+	"grapevine/node/config"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/testnet/fediverse"
+)
+
+// sentFollow is a member's Follow that the other server has received, but not answered.
+type sentFollow struct {
+	noMaster
+	ada    *account
+	zoe    *fediverse.Account
+	record store.Mutation // puts the record of the Follow again
+	accept store.Mutation // is what an Accept writes
+}
+
+func (m noMaster) sendFollow() sentFollow {
+	m.T.Helper()
+	f := sentFollow{noMaster: m}
+	f.ada, f.zoe = m.memberAndRemote()
+	f.request("PUT")
+	m.wantGot("Follow", f.zoe.Server)
+	followed := social.RemoteID(f.zoe.URI)
+	sent := schema.Sent(f.ada.ID, schema.SendFollow, followed)
+	record, _ := mustValue(m.Nodes[4].Store().GetMany(m.T.Context(), []store.Key{sent}))[0].Last()
+	f.record = store.Mutation{Key: sent, Op: store.Put, Value: record.Value}
+	f.accept = store.Mutation{Key: schema.Following(f.ada.ID, followed), Op: store.Put}
+	return f
+}
+
+// request follows or unfollows through node 0.
+func (f sentFollow) request(method string) {
+	f.T.Helper()
+	f.Expect(http.StatusNoContent, 0, f.ada, method, "/v1/users/me/following/"+social.RemoteID(f.zoe.URI), nil, nil)
+}
+
+// wantNewFollow waits until no work is left, and returns the ID of the new Follow that the server must have got last.
+func (f sentFollow) wantNewFollow() string {
+	f.T.Helper()
+	f.idle()
+	got := f.zoe.Inbox()
+	last := got[len(got)-1].Activity
+	if last.Type != "Follow" || last.ID == got[0].Activity.ID {
+		f.T.Fatalf("got %s, want a new Follow after the Undo", f.got(f.zoe.Server))
+	}
+	return last.ID
+}
+
+func TestAFollowThatOutlivesItsUndoInASplitIsSentAgain(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		f := m.sendFollow()
+		m.split()
+		// What the other side's leader writes if it has not seen that the Follow was sent, and then gets the Accept.
+		m.write(4, f.record, f.accept)
+		f.request("DELETE")
+		m.within(time.Minute, f.zoe.Server, "Follow Undo")
+		m.Net.Heal()
+		f.wantNewFollow()
+	})
+}
+
+func TestANewRequestCanBeAcceptedAfterTheUndoneOneWasRecordedAgain(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		f := m.sendFollow()
+		m.cutOffBystander(f.record.Key.Slot)
+		f.request("DELETE")
+		m.within(time.Minute, f.zoe.Server, "Follow Undo")
+		f.request("PUT")
+		m.within(time.Minute, f.zoe.Server, "Follow Undo Follow")
+		m.write(0, f.record) // as a former leader does that lacks the unfollow
+		m.Net.Heal()
+
+		m.deliver(f.zoe, f.zoe.Activity("Accept", f.wantNewFollow()), 0)
+		m.idle()
+		if m.count(schema.FamilyFollowing, f.ada.ID) != 1 {
+			t.Error("the Accept was ignored")
+		}
+	})
+}
+
+// failingEngine refuses to write the row with a certain sort key, also as a hint, while that key is set.
+type failingEngine struct {
+	store.Engine
+	sort *atomic.Pointer[string]
+}
+
+func (e failingEngine) Commit(ctx context.Context, b *store.Batch) error {
+	sort := e.sort.Load()
+	isRefused := func(op store.BatchOp) bool { return bytes.Contains(slices.Concat(op.Key, op.Value), []byte(*sort)) }
+	if sort != nil && slices.ContainsFunc(b.Ops, isRefused) {
+		return store.ErrNoSpace
+	}
+	return e.Engine.Commit(ctx, b)
+}
+
+func TestAFollowThatOutlivesAnInterruptedUndoIsSentAgain(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		var refused atomic.Pointer[string]
+		configure := m.Configure
+		m.Configure = func(cfg *config.Config, deps *node.Deps) {
+			configure(cfg, deps)
+			deps.Engine = failingEngine{deps.Engine, &refused}
+		}
+		for i := range m.Nodes {
+			m.Crash(i)
+			m.Start(i)
+			m.Converge()
+		}
+		f := m.sendFollow()
+
+		refused.Store(&f.record.Key.Sort) // so the job fails after it has sent the Undo
+		f.request("DELETE")
+		m.within(time.Minute, f.zoe.Server, "Follow Undo")
+		m.write(4, f.accept) // as an owner does that lacks the unfollow
+		m.Settle()
+		refused.Store(nil)
+		f.wantNewFollow()
+	})
+}
