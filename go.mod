@@ -26,7 +26,7 @@ require (
 	github.com/clipperhouse/uax29/v2 v2.7.1 // counts characters as readers see them
 	github.com/coder/websocket v1.8.17 // WebSocket streams
 	github.com/coreos/go-oidc/v3 v3.22.0 // single sign-on: discovery, and checking ID tokens
-	github.com/danielgtaylor/huma/v2 v2.41.0 // validation and the OpenAPI document, from one declaration
+	github.com/danielgtaylor/huma/v2 v2.42.0 // validation and the OpenAPI document, from one declaration
 	github.com/dgraph-io/badger/v4 v4.9.6 // the disk engine
 	github.com/dgraph-io/ristretto/v2 v2.4.2 // the memory-mapped files that Badger opens tables from
 	github.com/dunglas/httpsfv v1.1.2 // parses the headers of HTTP message signatures (RFC 9421)
@@ -44,7 +44,7 @@ require (
 	github.com/jackc/pgx/v5 v5.14.1 // PostgreSQL client, for SQL replicas, takeovers and comparative benchmarks
 	github.com/jedib0t/go-pretty/v6 v6.10.0 // tables in the terminal
 	github.com/klauspost/compress v1.21.1 // compression of backups and responses
-	github.com/kovidgoyal/imaging v1.9.0 // ICC colour profiles, and JPEG with unusual chroma subsampling
+	github.com/kovidgoyal/imaging v1.12.0 // ICC colour profiles, and JPEG with unusual chroma subsampling
 	github.com/leonelquinteros/gotext v1.8.0 // reads gettext catalogues and their plural rules
 	github.com/letsencrypt/pebble/v2 v2.10.3 // tests: an ACME certificate authority
 	github.com/libp2p/go-libp2p v0.55.0 // authenticated streams between peers
