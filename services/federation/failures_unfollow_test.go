@@ -92,41 +92,60 @@ func TestANewRequestCanBeAcceptedAfterTheUndoneOneWasRecordedAgain(t *testing.T)
 	})
 }
 
-// failingEngine refuses to write the row with a certain sort key, also as a hint, while that key is set.
+// failingEngine refuses to write anything that contains a text, while one is set.
 type failingEngine struct {
 	store.Engine
-	sort *atomic.Pointer[string]
+	text *atomic.Pointer[string]
 }
 
 func (e failingEngine) Commit(ctx context.Context, b *store.Batch) error {
-	sort := e.sort.Load()
-	isRefused := func(op store.BatchOp) bool { return bytes.Contains(slices.Concat(op.Key, op.Value), []byte(*sort)) }
-	if sort != nil && slices.ContainsFunc(b.Ops, isRefused) {
+	text := e.text.Load()
+	isRefused := func(op store.BatchOp) bool { return bytes.Contains(slices.Concat(op.Key, op.Value), []byte(*text)) }
+	if text != nil && slices.ContainsFunc(b.Ops, isRefused) {
 		return store.ErrNoSpace
 	}
 	return e.Engine.Commit(ctx, b)
 }
 
+// withFailingEngines restarts the nodes on engines that refuse the returned text.
+func (m noMaster) withFailingEngines() *atomic.Pointer[string] {
+	refused, configure := new(atomic.Pointer[string]), m.Configure
+	m.Configure = func(cfg *config.Config, deps *node.Deps) {
+		configure(cfg, deps)
+		deps.Engine = failingEngine{deps.Engine, refused}
+	}
+	for i := range m.Nodes {
+		m.Crash(i)
+		m.Start(i)
+		m.Converge()
+	}
+	return refused
+}
+
 func TestAFollowThatOutlivesAnInterruptedUndoIsSentAgain(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
-		var refused atomic.Pointer[string]
-		configure := m.Configure
-		m.Configure = func(cfg *config.Config, deps *node.Deps) {
-			configure(cfg, deps)
-			deps.Engine = failingEngine{deps.Engine, &refused}
-		}
-		for i := range m.Nodes {
-			m.Crash(i)
-			m.Start(i)
-			m.Converge()
-		}
+		refused := m.withFailingEngines()
 		f := m.sendFollow()
-
 		refused.Store(&f.record.Key.Sort) // so the job fails after it has sent the Undo
 		f.request("DELETE")
 		m.within(time.Minute, f.zoe.Server, "Follow Undo")
 		m.write(4, f.accept) // as an owner does that lacks the unfollow
+		m.Settle()
+		refused.Store(nil)
+		f.wantNewFollow()
+	})
+}
+
+func TestAFollowThatWasRecordedButNotQueuedIsSent(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		refused := m.withFailingEngines()
+		f := m.sendFollow()
+		f.request("DELETE")
+		m.wantGot("Follow Undo", f.zoe.Server)
+		refused.Store(new(`{"inbox":"https://near.example/inbox"`)) // the delivery
+		m.write(4, f.accept)
 		m.Settle()
 		refused.Store(nil)
 		f.wantNewFollow()

@@ -70,7 +70,10 @@ func (c outbox) sendFollow(ctx context.Context, j job) error {
 	}
 	follows, asked, err := c.followState(ctx, j.Actor, j.Subject)
 	if follows {
-		if _, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject); !isRefusal(err) {
+		switch s, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject); {
+		case err == nil && s.Pending:
+			return c.queueSent(ctx, j, s)
+		case !isRefusal(err):
 			return err
 		}
 		// One side of a split has undone the request that the other got accepted.
@@ -153,18 +156,33 @@ func (c outbox) retract(ctx context.Context, j job, s sent, topic string, activi
 // begin sends an activity that can be undone. It is recorded first, so that it is never sent without an Undo.
 func (c outbox) begin(ctx context.Context, j job, s sent, activity doc) error {
 	s.ID, s.Activity = fmt.Sprint(activity["id"]), schema.Document(activity)
+	s.Pending = j.Kind == schema.SendFollow // only that job may find a record and send nothing
 	last, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject)
 	if unlessRefused(err) == nil && last.ID != s.ID {
-		err = c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Put, Value: schema.Document(s)})
+		err = c.recordSent(ctx, j, s)
 	}
 	if err != nil {
 		return err
 	}
-	d := literal(j.Actor, activity)
+	return c.queueSent(ctx, j, s)
+}
+
+func (c outbox) recordSent(ctx context.Context, j job, s sent) error {
+	key := schema.Sent(j.Actor, j.Kind, j.Subject)
+	return c.write(ctx, store.Mutation{Key: key, Op: store.Put, Value: schema.Document(s)})
+}
+
+// queueSent queues the deliveries of a recorded activity, which is then no longer pending.
+func (c outbox) queueSent(ctx context.Context, j job, s sent) error {
+	d := schema.ActivityDelivery{Actor: j.Actor, Activity: s.Activity}
 	if j.Kind == schema.SendPost {
 		d.Shows = j.Subject
 	}
-	return c.broadcaster.broadcast(ctx, audienceOfSent(j.Actor, s), topicOf(j), d)
+	if err := c.broadcaster.broadcast(ctx, audienceOfSent(j.Actor, s), topicOf(j), d); err != nil || !s.Pending {
+		return err
+	}
+	s.Pending = false
+	return c.recordSent(ctx, j, s)
 }
 
 // undoUnless is undo, unless reading the state has failed.

@@ -63,6 +63,8 @@ type SentActivity struct {
 	Followers bool            `json:"followers,omitempty"`
 	Limits    []string        `json:"limits,omitempty"` // of a profile: whatever restricts how it is shown
 	Inbox     string          `json:"inbox,omitempty"`  // of a Reached or FormerFollower row
+	// Pending is set in a Follow until its delivery has been queued.
+	Pending bool `json:"pending,omitempty"`
 }
 
 // The kinds of Sent rows that record an inbox, not an activity.
