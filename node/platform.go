@@ -93,6 +93,7 @@ func (n *Node) startFanout() error {
 		Steady: n.store.Steady, Current: n.store.Current, Gather: true, Work: n.store.Watermarks().Tracker,
 		Rules: rules.New(rules.Config{
 			Rows: n.store, PartitionOf: n.partitionOf, Cache: n.cache, WantedCard: n.wantedCard,
+			Steady: n.store.Steady, StableFor: n.store.StableFor,
 			HasRelays: n.policy.HasRelays, Now: n.deps.Now,
 			HasFederated: func(ctx context.Context) (bool, error) {
 				f, err := n.policy.Federation(ctx)

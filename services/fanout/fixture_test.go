@@ -175,7 +175,9 @@ func (w *fixture) start(l *log, leads bool, change func(*fanout.Config)) *node {
 	if change != nil {
 		change(&cfg)
 	}
-	cfg.Rules = rules.New(rules.Config{Rows: cfg.Rows, PartitionOf: cfg.PartitionOf, Cache: n.cache})
+	if cfg.Rules == nil {
+		cfg.Rules = rules.New(rules.Config{Rows: cfg.Rows, PartitionOf: cfg.PartitionOf, Cache: n.cache})
+	}
 	n.Worker = fanout.New(cfg)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

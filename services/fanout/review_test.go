@@ -11,6 +11,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/fanout"
+	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
@@ -160,6 +161,37 @@ func TestReplyOrMentionRowWithoutPostIsRemoved(t *testing.T) {
 			t.Errorf("eve is told of %d mentions, want 1", len(notifications))
 		}
 	})
+}
+
+func TestAMentionIsKeptWhileItsPostMayBeOnAnUnreachableNode(t *testing.T) {
+	for name, end := range map[string]func(steady *atomic.Bool){
+		"until the cluster is steady": func(steady *atomic.Bool) { steady.Store(true) },
+		"but not for a whole outage":  func(*atomic.Bool) { time.Sleep(rules.MaxPostponement) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(w *fixture) {
+				steady, began := new(atomic.Bool), time.Now()
+				w.start(newLog(w), true, func(c *fanout.Config) {
+					c.Rules = rules.New(rules.Config{
+						Rows: c.Rows, PartitionOf: c.PartitionOf,
+						Steady: steady.Load, StableFor: func() time.Duration { return time.Since(began) },
+					})
+				})
+				ann, bob := w.signUp("ann"), w.signUp("bob")
+				mention := schema.Mentioned(bob.User, social.NewID(1, began))
+				cause := schema.EncodeCause(schema.Cause{At: 1, By: ann.User})
+				w.write(store.Mutation{Key: mention, Op: store.Put, Value: cause})
+				follower := schema.Follower(bob.User, ann.User)
+				w.rows.Concurrently(follower, nil)
+				w.waitForReview()
+				w.wantRow("the mention", mention, true)
+				w.wantRow("a row that the review can restore", follower, false)
+				end(steady)
+				w.waitForReview()
+				w.wantRow("the mention afterwards", mention, false)
+			})
+		})
+	}
 }
 
 func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {

@@ -102,8 +102,18 @@ func (s *Set) withoutUnindexed(ctx context.Context, changed []store.Key) []store
 func (s *Set) mismatched(ctx context.Context, items []store.Key) (mismatched []store.Key, ms []store.Mutation, unread []store.Key) {
 	mismatched, _, unread = s.compare(ctx, items)
 	mismatched, ms, unsure := s.compare(consistency.Majority(ctx), mismatched)
+	for i, k := range slices.Backward(mismatched) {
+		if reviewedWith(k).source.Family == schema.FamilyPost && s.postsMayBeLate() {
+			mismatched, ms, unsure = slices.Delete(mismatched, i, i+1), slices.Delete(ms, i, i+1), append(unsure, k)
+		}
+	}
 	return mismatched, ms, append(unread, unsure...)
 }
+
+// postsMayBeLate reports whether a post that a majority lacks may still come from another node. Its replies and
+// mentions must then stay, since no review restores them. They do not wait for a whole outage, because they hold
+// back the cursor.
+func (s *Set) postsMayBeLate() bool { return !s.cfg.Steady() && s.cfg.StableFor() < MaxPostponement }
 
 // outdated is the check for edited posts whose hashtags and mentions do not match their text.
 func (s *Set) outdated(ctx context.Context, items []store.Key) (outdated []store.Key, ms []store.Mutation, unread []store.Key) {

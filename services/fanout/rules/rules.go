@@ -35,6 +35,10 @@ type Config struct {
 	// WantedCard returns the link for which a new or edited post needs a card, or "". Nil means that
 	// there are no cards.
 	WantedCard func(social.Post) string
+	// Steady reports whether all members have been reachable for a while. Nil means always.
+	Steady func() bool
+	// StableFor returns the time since reachability last changed. It is required with Steady.
+	StableFor func() time.Duration
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -50,6 +54,9 @@ type Set struct {
 func New(cfg Config) *Set {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
+	}
+	if cfg.Steady == nil {
+		cfg.Steady = func() bool { return true }
 	}
 	if cfg.HasFederated == nil {
 		cfg.HasFederated = func(context.Context) (bool, error) { return false, nil }
