@@ -134,7 +134,6 @@ const maxReason = 500
 // changeReport returns the mutations of an action that concerns only a report.
 func (s *Service) changeReport(a social.Action, c complaint) ([]store.Mutation, error) {
 	r := c.Report
-	open := schema.Report(social.ReportOpen, r.ID)
 	switch {
 	case r.Kind != social.ReportComplaint:
 		return nil, social.InvalidField("report", "must be a user's report for %s", a.Action)
@@ -142,10 +141,7 @@ func (s *Service) changeReport(a social.Action, c complaint) ([]store.Mutation, 
 		return nil, nil
 	case a.Action == social.ActReopen:
 		r.State, r.Outcome = social.ReportOpen, nil
-		return []store.Mutation{
-			{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Remove},
-			{Key: open, Op: store.Put, Value: schema.Document(r), Fields: c.filesField()},
-		}, nil
+		return []store.Mutation{{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Remove}, c.putAs(r)}, nil
 	}
 	field := schema.Text(schema.FieldAssignee, "")
 	switch {

@@ -148,6 +148,18 @@ type complaint struct {
 	copies    map[string]string
 	mailboxes []string // the hashes of its account's addresses
 	files     schema.FileHashes
+	filed     *social.Report // as the reporter wrote it, if a moderator has given it another reason
+}
+
+// putAs returns the mutation that stores the complaint in another state, as r. A moderator's reason stays in its own
+// field, so that an export can still tell it from the reporter's words.
+func (c complaint) putAs(r social.Report) store.Mutation {
+	fields := c.filesField()
+	if c.filed != nil {
+		fields = append(fields, schema.Text(schema.FieldReportReason, r.Reason))
+		r.Reason, r.Comment = c.filed.Reason, c.filed.Comment
+	}
+	return store.Mutation{Key: schema.Report(r.State, r.ID), Op: store.Put, Value: schema.Document(r), Fields: fields}
 }
 
 // filesField returns the field that lets the files be purged after their copies are gone.
@@ -164,6 +176,10 @@ func decodeComplaint(row crdt.Row) (c complaint, err error) {
 	}
 	if err == nil {
 		c.files, err = schema.DecodeFileHashes(row, schema.FieldReportedFiles)
+	}
+	if err == nil && schema.TextOf(row, schema.FieldReportReason) != "" {
+		c.filed = new(social.Report)
+		*c.filed, err = schema.DecodeDocument[social.Report](row)
 	}
 	c.mailboxes = schema.Mailboxes(row)
 	return c, err

@@ -70,11 +70,8 @@ func (w *resolutions) add(c complaint, in scope) {
 	r := c.Report
 	r.State, r.Outcome, r.ExpiresAt = social.ReportResolved, &in.action, time.Time{}
 	r.Text, r.HTML, r.Data, r.Media = "", "", "", nil
-	ms := append(in.evidenceOf(c),
-		store.Mutation{Key: schema.Report(social.ReportOpen, r.ID), Op: store.Remove},
-		store.Mutation{
-			Key: schema.Report(social.ReportResolved, r.ID), Op: store.Put, Value: schema.Document(r), Fields: c.filesField(),
-		})
+	dequeue := store.Mutation{Key: schema.Report(social.ReportOpen, r.ID), Op: store.Remove}
+	ms := append(in.evidenceOf(c), dequeue, c.putAs(r))
 	if w.count == maxResolved || w.count > 0 && w.bytes+sizeOf(ms) > maxResolvedBytes {
 		w.isPartial = true
 		return

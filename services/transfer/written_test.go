@@ -65,12 +65,16 @@ func TestAnExportHasTheReportsThatTheMemberWroteAndNothingOfOthers(t *testing.T)
 		act(social.ActReopen, twice, "")
 		act(social.ActClassify, twice, "SECRET second class")
 		act(social.ActDismiss, twice, "")
+		decided := report("spam", "classified and resolved")
+		act(social.ActClassify, decided, "SECRET class")
+		act(social.ActDismiss, decided, "")
 		s.Succeeds(bob.Report(ctx, social.NewReport{User: "@ada", Reason: "SECRET reason", Comment: "SECRET comment"}))
 		warning := s.Moderate(0, social.NewAction{Action: social.ActWarn, User: "@ada"})
 		s.Succeeds(ada.Appeal(ctx, client.Appeal{Action: warning.ID, Text: "it was a joke"}))
 
 		archive := exportOf(s, "ada")
-		s.Equal("[bob: loud: classified bob: my words\n\nclassified twice bob: rude: resolved bob: spam: open]",
+		s.Equal("[bob: loud: classified bob: my words: classified twice bob: rude: resolved "+
+			"bob: spam: classified and resolved bob: spam: open]",
 			valuesIn(s, archive, "report", "username", "reason", "comment"))
 		s.Equal("["+warning.ID+": it was a joke]", valuesIn(s, archive, "appeal", "action", "text"))
 		for _, hidden := range []string{"SECRET", "mia", testenv.Must(mia.User(ctx, client.Me)).ID} {

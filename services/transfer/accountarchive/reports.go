@@ -172,8 +172,8 @@ func (s *Service) exportReport(
 	})
 }
 
-// asFiled removes the reasons that moderators have given to a report. Resolving it stores the latest in place of the
-// reporter's, and moves earlier ones that are not a category to the start of the comment: see schema.DecodeReport.
+// asFiled removes the reasons that moderators have given to a report. An earlier release that resolves it stores the
+// latest in place of the reporter's, and moves others to the start of the comment: see schema.DecodeReport.
 func asFiled(r social.Report, log schema.History) social.Report {
 	for _, a := range slices.Backward(log) {
 		if a.Action.Action != social.ActClassify || a.Report != r.ID {

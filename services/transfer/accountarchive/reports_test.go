@@ -90,6 +90,27 @@ func TestAReportThatIsResolvedOrReopenedDuringAnExportIsInItOnce(t *testing.T) {
 	}
 }
 
+func TestAnExportLacksTheModeratorsReasonsThatAnEarlierReleaseStoredAsTheReporters(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	ann, bob := w.signUp("ann"), w.signUp("bob")
+	slot, _ := social.SlotOf(bob.User)
+	r := social.Report{
+		ID: social.NewID(slot, w.at), Kind: social.ReportComplaint, Reporter: ann.User, User: bob.User,
+		Reason: "SECRET second", Comment: "SECRET first\n\nmy words",
+	}
+	w.write(store.Mutation{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Put, Value: schema.Document(r)})
+	for _, reason := range []string{"SECRET first", "SECRET second"} {
+		w.at = w.at.Add(time.Second)
+		w.write(schema.PutAction(social.Action{
+			ID: social.NewID(slot, w.at), Action: social.ActClassify, User: bob.User, Report: r.ID, Reason: reason,
+		}))
+	}
+	if file := w.export(ann); !strings.Contains(file, `"comment":"my words"`) || strings.Contains(file, "SECRET") {
+		t.Errorf("the export is %s", file)
+	}
+}
+
 func TestAnExportHasTheReasonForSigningUpButNotWhyThatWasHeld(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
