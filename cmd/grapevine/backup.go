@@ -218,8 +218,12 @@ func (c *console) summarize(file string, s archive.Summary) error {
 	if r.Node != "" {
 		of = "node " + short(r.Node) + " of " + of
 	}
-	fmt.Fprintf(c.out, "%s is a complete backup of %s, taken %s: %d of %d partitions, %d rows, %s, %d bytes, digest %s.\n",
-		file, of, r.Taken.Format(time.RFC3339), r.Partitions, r.Of, r.Rows, r.content(), r.Bytes, r.Digest)
+	extent := "complete"
+	if !s.Whole() {
+		extent = "partial"
+	}
+	fmt.Fprintf(c.out, "%s is a %s backup of %s, taken %s: %d of %d partitions, %d rows, %s, %d bytes, digest %s.\n",
+		file, extent, of, r.Taken.Format(time.RFC3339), r.Partitions, r.Of, r.Rows, r.content(), r.Bytes, r.Digest)
 	if r.Secret != "" {
 		fmt.Fprintf(c.out, "To restore it, use the cluster secret with the ID %s.\n", r.Secret)
 	}
@@ -296,6 +300,10 @@ const undoneByRestore = "whatever was revoked after the backup is valid again, a
 const settingsNotRestored = "settings that were stored in the original cluster, such as mail and backups, are not in a backup. " +
 	"If this cluster replaces it, set them again; see `grapevine config set --help`"
 
+const partialRestore = "this backup of one node has only %d of %d partitions. The accounts in the others are " +
+	"not restored, and the community's settings may be missing too. " +
+	"Check them with `grapevine community show` before you make this cluster reachable"
+
 // checkSecret warns, and asks in a terminal, if the cluster has another secret than the backup needs. It returns what it has listed.
 func (v *restoreVerb) checkSecret(c *console, api *client.Client, file io.ReadSeeker) (client.Unreadable, error) {
 	check, err := api.CheckSecret(c.ctx, file)
@@ -360,8 +368,17 @@ func (v *restoreVerb) Run(c *console) error {
 	undone := c.adaptAdvice(undoneByRestore, v.operator)
 	fmt.Fprintf(c.err, "Warning: %s.\n", undone)
 	fmt.Fprintf(c.err, "Note: %s.\n", settingsNotRestored)
+	notes := []string{undone, settingsNotRestored}
+	if !summary.Whole() {
+		partial := c.adaptAdvice(fmt.Sprintf(partialRestore, summary.Partitions, summary.Header.Partitions()), v.operator)
+		fmt.Fprintf(c.err, "Warning: %s.\n", partial)
+		notes = append(notes, partial)
+	}
 	if c.json {
-		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "lacking": summary.Lacking, "digest": summary.Digest, "unreadable": unreadable, "notes": []string{undone, settingsNotRestored}})
+		return c.encode(map[string]any{
+			"file": v.File, "rows": summary.Rows, "lacking": summary.Lacking, "digest": summary.Digest,
+			"unreadable": unreadable, "notes": notes,
+		})
 	}
 	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists are being rebuilt in the background.\n", summary.Rows, v.File)
 	c.reportLacking(summary.Lacking)

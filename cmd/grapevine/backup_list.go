@@ -62,7 +62,7 @@ func (v *backupListVerb) Run(c *console) error {
 		}
 	}
 	c.table(t)
-	fmt.Fprintf(c.out, "\nIn %s.\n%s", list.Location, notes)
+	fmt.Fprintf(c.out, "\nLocation: %s\n%s", list.Location, notes)
 	if v.SecretFile == "" && v.Data == "" {
 		return nil
 	}

@@ -146,6 +146,10 @@ func readSummary(ctx context.Context, s archive.Storage, keys archive.Identities
 	if err == nil {
 		manifest{Rows: sum.Rows, Blocks: sum.Blocks, Lacking: sum.Lacking, Files: h.Files, Secret: h.Secret, Encrypted: b.Encrypted}.addTo(b)
 	}
+	if err == nil && !sum.Whole() {
+		partial := fmt.Sprintf("it has only one node's data, %d of %d partitions", sum.Partitions, h.Partitions())
+		b.Detail = strings.TrimSuffix(partial+"; "+b.Detail, "; ")
+	}
 	return err
 }
 
