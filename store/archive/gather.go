@@ -140,7 +140,8 @@ func (g *Gatherer) add(ctx context.Context, from Source, id store.Partition) (ro
 	return g.out.Add(in, id)
 }
 
+// missingError gives no number of partitions, because a source that fails on one is not asked for its others.
 func (g *Gatherer) missingError() error {
-	ids := slices.Sorted(maps.Keys(g.missing))
-	return fmt.Errorf("no up-to-date owner returned %d of %d partitions, starting with partition %d: %w", len(ids), g.total, ids[0], g.last)
+	first := slices.Min(slices.Collect(maps.Keys(g.missing)))
+	return fmt.Errorf("no up-to-date owner returned partition %d, and others may be missing too: %w", first, g.last)
 }
