@@ -59,7 +59,12 @@ func helpOptions() []kong.Option {
 			for _, f := range k.Model.Flags { // including kong's own --help
 				f.Group = &shared
 			}
-			return nil
+			return kong.Visit(k.Model, func(v kong.Visitable, next kong.Next) error {
+				if f, isFlag := v.(*kong.Flag); isFlag && f.IsSlice() { // kong marks a list itself
+					f.PlaceHolder = strings.TrimSuffix(f.PlaceHolder, ",…")
+				}
+				return next(nil)
+			})
 		}),
 	}
 }
@@ -82,7 +87,7 @@ func reportMisuse(w io.Writer, misuse *kong.ParseError) int {
 	if isDefault && !slices.Contains(k.Args, command.Name) {
 		command = command.Parent // another of its commands may be meant
 	}
-	do := fmt.Sprintf("see `%s --help`", strings.Join(append([]string{k.Model.Name}, wordsOf(command)...), " "))
+	do := "see " + helpCommand(command)
 	if isGroup {
 		k.Stdout = w
 		_ = k.PrintUsage(false) // a failure could only be reported to w
@@ -90,6 +95,11 @@ func reportMisuse(w io.Writer, misuse *kong.ParseError) int {
 	}
 	fmt.Fprintf(w, "grapevine: %v\nTo do: %s.\n", misuse, do)
 	return exitUsage
+}
+
+// helpCommand returns the command line that prints a command's help, in backquotes.
+func helpCommand(command *kong.Node) string {
+	return "`" + strings.Join(slices.Concat([]string{"grapevine"}, wordsOf(command), []string{"--help"}), " ") + "`"
 }
 
 // wordsOf returns the words that select a command. Its Path would also have the aliases.

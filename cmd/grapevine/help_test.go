@@ -76,6 +76,9 @@ func TestACommandsHelpHasItsSubcommandsThenItsOwnFlagsThenTheSharedOnes(t *testi
 		out.Reset()
 		_, _ = parser.Parse(append(wordsOf(command), "--help")) // without an exit, it goes on to miss the arguments
 		own, shared, _ := strings.Cut(out.String(), "\nShared flags:\n")
+		if strings.Contains(own, "…,...") {
+			t.Errorf("the help of %s marks a list twice", command.Path())
+		}
 		for _, sub := range command.Children {
 			if !sub.Hidden && !regexp.MustCompile(`(?m)^  `+regexp.QuoteMeta(sub.Path())+`( |$)`).MatchString(own) {
 				t.Errorf("the help of %s lacks %s", command.Path(), sub.Name)
@@ -109,6 +112,8 @@ func TestAUsageErrorLeadsToTheHelpOfItsCommand(t *testing.T) {
 		"user suspnd":            {`did you mean "suspend"?`, nameOne},
 		"user suspend":           {"expected", "To do: see `grapevine user suspend --help`.\n"},
 		"status --no-such-thing": {"unknown flag", "To do: see `grapevine status --help`.\n"},
+		"status --node nowhere":  {"must be a URL", "To do: see `grapevine status --help`.\n"},
+		"restore x --username y": {"needs --account", "To do: see `grapevine restore --help`.\n"},
 		"applications revok":     {"revok", "To do: see `grapevine applications --help`.\n"},
 		"statos":                 {`did you mean "status"?`, "To do: see `grapevine --help`.\n"},
 	} {

@@ -107,6 +107,7 @@ type console struct {
 	err          io.Writer
 	answers      io.Reader         // input for prompts; nil without a terminal
 	names        map[string]string // node names by id; nil until first needed
+	command      *kong.Node        // the one that runs
 }
 
 // hinted is an error with advice on what to do about it.
@@ -158,23 +159,26 @@ func run(args []string, out, errs io.Writer, options ...client.Option) (code int
 		panic(err) // the grammar is wrong
 	}
 	if len(args) == 0 {
-		return report(errs, usage{cmp.Or(printOverview(errs, parser.Model), errors.New("the command is missing"))})
+		missing := cmp.Or(printOverview(errs, parser.Model), errors.New("the command is missing"))
+		return report(errs, parser.Model.Node, usage{missing})
 	}
 	parsed, err := parser.Parse(withHelpFlag(args))
 	if misuse, ok := errors.AsType[*kong.ParseError](err); ok {
 		return reportMisuse(errs, misuse)
 	} else if err != nil {
-		return report(errs, usage{err})
+		return report(errs, parser.Model.Node, usage{err})
 	}
+	command := parsed.Selected()
 	c, err := newConsole(g, out, errs, options...)
 	if err != nil {
-		return report(errs, err)
+		return report(errs, command, err)
 	}
 	defer c.client.Close()
+	c.command = command
 	if err := useDataDir(c, parsed); err != nil {
-		return report(errs, err)
+		return report(errs, command, err)
 	}
-	return report(errs, parsed.Run(c))
+	return report(errs, command, parsed.Run(c))
 }
 
 // newConsole returns the console for the global flags.
@@ -221,14 +225,14 @@ func (g grammar) clusterFlags() (flags string) {
 	return flags
 }
 
-// report prints an error and what to do about it, and returns the exit code.
-func report(w io.Writer, err error) int {
+// report prints the error of a command and what to do about it, and returns the exit code.
+func report(w io.Writer, command *kong.Node, err error) int {
 	if err == nil {
 		return exitOK
 	}
 	var u usage
 	if errors.As(err, &u) {
-		fmt.Fprintf(w, "grapevine: %v\nTo do: see `grapevine --help`, or `grapevine COMMAND --help`.\n", u.error)
+		fmt.Fprintf(w, "grapevine: %v\nTo do: see %s.\n", u.error, helpCommand(command))
 		return exitUsage
 	}
 	if refusal, ok := errors.AsType[*join.Refusal](err); ok { // a wrong setting, after which systemd does not restart the node

@@ -36,9 +36,10 @@ func (v *restoreVerb) restoreLost(c *console, api *client.Client, file io.ReadSe
 		fmt.Fprintf(c.err, "Note: these accounts stay deleted: %s.\n", strings.Join(done.Deleted, ", "))
 	}
 	if done.Settings {
-		fmt.Fprintln(c.err, "Warning: the community's settings, rules and keys are as they were at the backup too. "+
-			"Sign-up is now closed. Check them with `grapevine community show`, and then open it with "+
-			"`grapevine community set --sign-up invite --secret-file FILE`, or another mode.")
+		const settings = "Warning: the community's settings, rules and keys are as they were at the backup too. " +
+			"Sign-up is now closed. Check them with `grapevine community show`, and then open it with " +
+			"`grapevine community set --sign-up invite --secret-file FILE`, or another mode."
+		fmt.Fprintln(c.err, c.adaptAdvice(settings, v.operator))
 	}
 	err = c.say(done, fmt.Sprintf("Restored %s of %s from %s. `grapevine status` shows when they are served.",
 		count(done.Rows, "row"), count(len(done.Partitions), "partition"), v.File))
@@ -61,6 +62,8 @@ func (v *restoreVerb) lostFailed(c *console, err error) error {
 		return &hinted{errors.New("the node cannot restore lost partitions"), "upgrade all nodes first"}
 	case isProblem && p.Status < 500 && p.Status != http.StatusConflict:
 		return c.withAdvice(err)
+	case isProblem: // the node's answer may name a command
+		err = errors.New(c.adaptAdvice(err.Error(), v.operator))
 	}
 	return &hinted{err, "see `grapevine status`, then run the same command again"}
 }

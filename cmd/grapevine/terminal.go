@@ -47,7 +47,7 @@ func (w watching) run(c *console, answer func(*console) error) error {
 			if c.json {
 				errs = c.err // a program reads the output
 			}
-			report(errs, err)
+			report(errs, c.command, err)
 			if err := c.writePage(page.Bytes()); err != nil {
 				return err
 			}

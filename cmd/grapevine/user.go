@@ -44,7 +44,7 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 	case p.Status != http.StatusNotFound:
 		return &hinted{err, "correct that, and run the command again; --help describes its arguments"}
 	}
-	return &hinted{err, "check the names and ids: `grapevine COMMAND --help` names subcommands that list them"}
+	return &hinted{err, "check the names and ids: " + helpCommand(c.command.Parent) + " names commands that list them"}
 }
 
 // moderate performs an action, and prints its entry of the audit log.
