@@ -223,7 +223,8 @@ func (c *call) show(status int, page consentPage) error {
 	h.Set("Content-Language", l.Language)
 	h.Add("Vary", "Accept-Language")
 	// Omit form-action, which browsers also apply to the redirect to the app.
-	policy := "default-src 'none'; img-src data:; style-src 'nonce-" + page.Nonce + "'; base-uri 'none'; frame-ancestors 'none'"
+	policy := "default-src 'none'; img-src 'self'; style-src 'nonce-" + page.Nonce + "'; " +
+		"base-uri 'none'; frame-ancestors 'none'"
 	if page.App != "" {
 		policy += "; script-src 'nonce-" + page.Nonce + "'; connect-src 'self'; require-trusted-types-for 'script'"
 	}

@@ -140,6 +140,16 @@ func TestTheTokenOfACodeWorksUntilTheAppRevokesIt(t *testing.T) {
 	}
 }
 
+func TestTheConsentPageHasTheCommunitysIconInItsTab(t *testing.T) {
+	t.Parallel()
+	page := registerClient(t).consentPage(callback).is(200)
+	isLinked := strings.Contains(string(page.body), `rel="icon" href="/favicon.ico"`)
+	isAllowed := strings.Contains(page.header.Get("Content-Security-Policy"), "img-src 'self';")
+	if !isLinked || !isAllowed {
+		t.Errorf("the page has the headers %v:\n%s", page.header, page.body)
+	}
+}
+
 func TestTheConsentPageIsSafe(t *testing.T) {
 	t.Parallel()
 	ada, c := signUp(t, "ada"), registerClient(t)
