@@ -11,6 +11,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/config"
+	"grapevine/p2p"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -34,7 +35,7 @@ func (m noMaster) sendFollow() sentFollow {
 	m.wantGot("Follow", f.zoe.Server)
 	followed := social.RemoteID(f.zoe.URI)
 	sent := schema.Sent(f.ada.ID, schema.SendFollow, followed)
-	record, _ := mustValue(m.Nodes[4].Store().GetMany(m.T.Context(), []store.Key{sent}))[0].Last()
+	record, _ := mustValue(m.Nodes[1].Store().GetMany(m.T.Context(), []store.Key{sent}))[0].Last()
 	f.record = store.Mutation{Key: sent, Op: store.Put, Value: record.Value}
 	f.accept = store.Mutation{Key: schema.Following(f.ada.ID, followed), Op: store.Put}
 	return f
@@ -68,6 +69,31 @@ func TestAFollowThatOutlivesItsUndoInASplitIsSentAgain(t *testing.T) {
 		f.request("DELETE")
 		m.within(time.Minute, f.zoe.Server, "Follow Undo")
 		m.Net.Heal()
+		f.wantNewFollow()
+	})
+}
+
+func TestAFollowThatOutlivesItsUndoIsSentAgainIfABanOutlastsTheSplit(t *testing.T) {
+	t.Parallel()
+	layout{Nodes: 2, Copies: 2}.simulateNoMaster(t, func(m noMaster) {
+		f := m.sendFollow()
+		ring, leader, other := m.Nodes[0].Store().Ring(), 0, 1
+		if !m.Nodes[leader].Store().Leads(ring.PartitionOf(f.record.Key.Slot)) {
+			leader, other = other, leader
+		}
+		m.Converge()
+		m.Net.Partition([]p2p.NodeID{m.Nodes[leader].Name}, []p2p.NodeID{m.Nodes[other].Name})
+		time.Sleep(10 * time.Second)
+		m.write(other, f.record, f.accept)
+		following := "/v1/users/me/following/" + social.RemoteID(f.zoe.URI)
+		m.Expect(http.StatusNoContent, leader, f.ada, "DELETE", following, nil, nil)
+		m.within(time.Minute, f.zoe.Server, "Follow Undo")
+		m.Net.Heal()
+		read := p2p.InCluster("replica/read", ring.Cluster().ID)
+		for range 100 { // so that the leader cannot fetch from the other node
+			m.Net.Inject(m.Nodes[leader].Name, m.Nodes[other].Name, read, []byte("garbage"))
+		}
+		time.Sleep(time.Minute) // the ban ends
 		f.wantNewFollow()
 	})
 }

@@ -89,8 +89,9 @@ func (c outbox) sendFollow(ctx context.Context, j job) error {
 // have failed, or the other side of a split may have recorded the Follow too. Fan-out notices that a follow has
 // outlived its Undo only when the record is removed.
 func (c outbox) completeUndo(ctx context.Context, j job) error {
-	isSteady := c.cfg.Steady()
+	wasSteady := c.cfg.Steady()
 	s, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject)
+	isSteady := wasSteady && c.cfg.Steady() // the read itself may have met a fault
 	if err == nil && s.ID == j.Undone {
 		err = c.sendUndo(ctx, j, s)
 	}

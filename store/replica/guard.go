@@ -66,11 +66,20 @@ func (g *guard) recordMalformed(peer p2p.NodeID, now time.Time) bool {
 // errBanned is the answer to a peer that is being ignored.
 var errBanned = &p2p.RemoteError{Code: "shunned", Message: "too many malformed messages; temporarily ignoring this peer"}
 
+func isBan(err error) bool {
+	remote, ok := errors.AsType[*p2p.RemoteError](err)
+	return ok && remote.Code == errBanned.Code
+}
+
+// noteBan is called on both sides of a refused request. A ban cuts a link, unseen by the failure detector.
+func (nw *network) noteBan() { nw.lastBan.Store(int64(time.Since(nw.started))) }
+
 // guarded refuses the requests of ignored peers without decoding them.
 func (nw *network) guarded(h p2p.Handler) p2p.Handler {
 	return func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 		if nw.guard.isBanned(from, time.Now()) {
 			nw.metrics.banned.Inc()
+			nw.noteBan()
 			return nil, errBanned
 		}
 		return h(ctx, from, request)

@@ -490,6 +490,28 @@ func TestBannedNodeGetsErrUnavailable(t *testing.T) {
 	})
 }
 
+// The failure detector does not see a ban, but it keeps writes from a node as a split does.
+func TestAClusterIsNotSteadyWhileOneNodeIgnoresAnother(t *testing.T) {
+	simulate(t, 2, lan, func(c *cluster) {
+		wantSteady := func(when string, want bool) {
+			for i := range 2 {
+				if got := c.on(id(i)).Steady(); got != want {
+					t.Errorf("%s, node %d is steady: %t", when, i, got)
+				}
+			}
+		}
+		time.Sleep(time.Minute)
+		wantSteady("before the ban", true)
+		for range 100 {
+			c.net.Inject(id(1), id(0), "replica/read", []byte("garbage"))
+		}
+		time.Sleep(25 * time.Second)
+		wantSteady("during the ban", false)
+		time.Sleep(time.Minute)
+		wantSteady("after the ban", true)
+	})
+}
+
 // TestSessionSeesItsEarlierWrites uses an owner that was cut off: it gets the newest batch
 // immediately, but the missed writes only by anti-entropy.
 func TestSessionSeesItsEarlierWrites(t *testing.T) {

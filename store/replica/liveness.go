@@ -27,10 +27,11 @@ func (nw *network) isLeader(node p2p.NodeID, p store.Partition) bool {
 // steadyAfter is how long catching up may take to begin once a peer becomes reachable.
 const steadyAfter = 10 * time.Second
 
-// Steady reports whether all members are reachable, none is handing over its last writes, and neither
-// reachability nor the ring has changed within steadyAfter.
+// Steady reports whether all members are reachable, none is handing over its last writes, and within steadyAfter
+// neither reachability nor the ring has changed, and no request has met a ban.
 func (nw *network) Steady() bool {
-	unchanged := time.Since(nw.started)-time.Duration(nw.topologyChanged.Load()) >= steadyAfter
+	disturbed := time.Duration(max(nw.topologyChanged.Load(), nw.lastBan.Load()))
+	unchanged := time.Since(nw.started)-disturbed >= steadyAfter
 	return unchanged && nw.noMember(func(m ring.Member) bool { return nw.isMissing(m) || nw.handsOver(m) })
 }
 

@@ -34,6 +34,7 @@ type network struct {
 
 	topologyChanged atomic.Int64  // time from the start to the last change of the ring or of reachability
 	peerLost        atomic.Int64  // time from the start to when a member last became unreachable
+	lastBan         atomic.Int64  // time from the start to when a request from or to this node last met a ban
 	livenessChanges atomic.Uint64 // how often a member has become reachable or unreachable
 }
 
@@ -83,6 +84,9 @@ func (nw *network) call(ctx context.Context, to p2p.NodeID, protocol string, in,
 		return err
 	}
 	reply, err := nw.links.Call(ctx, to, protocol, request)
+	if isBan(err) {
+		nw.noteBan()
+	}
 	if err != nil {
 		return localError(err)
 	}
@@ -120,7 +124,7 @@ func localError(err error) error {
 		if remote.Code == p2p.CodeUnsupported { // its build lacks the handler, or has not registered it yet
 			return wire.ErrNotServing
 		}
-		if remote.Code == errBanned.Code { // the peer did nothing, so another may be tried
+		if isBan(err) { // the peer did nothing, so another may be tried
 			return wire.ErrNotServing
 		}
 	}
