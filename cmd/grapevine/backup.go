@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -391,12 +392,15 @@ func (v *restoreVerb) failed(c *console, err error) error {
 	if explained := withInvalidBackupAdvice(v.File, err); !errors.Is(err, explained) {
 		return explained
 	}
-	var p *client.Problem
-	switch {
-	case client.StatusOf(err) == http.StatusConflict:
-		return &hinted{err, "restore into an empty cluster; if this one holds only part of the same backup, add --force to continue. On a cluster in use, " +
-			"--force brings back data deleted since the backup"}
-	case errors.As(err, &p) && p.Status < 500:
+	switch p, isProblem := errors.AsType[*client.Problem](err); {
+	case isProblem && p.Status == http.StatusConflict:
+		what, do, _ := strings.Cut(p.Detail, "; ")
+		if strings.Contains(do, "resume") { // the API's name for --force
+			do = "restore into an empty cluster; if this one holds only part of the same backup, add --force to " +
+				"continue. On a cluster in use, --force brings back data deleted since the backup"
+		}
+		return &hinted{reworded{err, what}, cmp.Or(do, "correct that, and run the command again")}
+	case isProblem && p.Status < 500:
 		return c.withAdvice(err)
 	}
 	return &hinted{err, "fix the problem, then run it again with --force to continue"}

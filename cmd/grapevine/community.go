@@ -169,7 +169,7 @@ type describeVerb struct {
 	staff       `embed:""`
 	Name        *string  `help:"The name of the community."`
 	Description *string  `placeholder:"TEXT" help:"What it is about. Apps use the first paragraph as a summary."`
-	Rule        []string `sep:"none" placeholder:"TEXT" help:"A rule; repeat the flag for each. Replaces all rules."`
+	Rule        []string `field:"rules" sep:"none" placeholder:"TEXT" help:"A rule; repeat the flag for each. Replaces all rules."`
 	Contact     *string  `placeholder:"ADDRESS" help:"How to reach the admins, usually an email address."`
 	ContactUser *string  `placeholder:"USER" help:"The account to contact, as an id or @name."`
 	Picture     *string  `placeholder:"FILE" help:"A picture to upload."`
@@ -325,8 +325,8 @@ func (v *endRuleVerb) Run(c *console, called *kong.Context) error {
 
 type inviteVerb struct {
 	staff `embed:""`
-	Uses  int `default:"1" help:"How many accounts can sign up with it. (${default})"`
-	Days  int `default:"7" help:"How long it is valid. (${default})"`
+	Uses  int `field:"max_uses" default:"1" help:"How many accounts can sign up with it. (${default})"`
+	Days  int `field:"expires_at" default:"7" help:"How long it is valid. (${default})"`
 }
 
 // Help implements kong.HelpProvider.

@@ -45,9 +45,6 @@ func helpSections() []helpSection {
 	}}
 }
 
-// sharedFlags is the key of the group of flags that many commands have. kong prints it after a command's own.
-const sharedFlags = "shared"
-
 // helpOptions configures --help. A group lists its own subcommands, and leaves theirs to their help.
 func helpOptions() []kong.Option {
 	shared := kong.Group{Key: sharedFlags, Title: "Shared flags:"}
@@ -115,7 +112,9 @@ func printHelp(options kong.HelpOptions, k *kong.Context) error {
 	if command == nil {
 		return printOverview(k.Stdout, k.Model)
 	}
-	if err := kong.DefaultHelpPrinter(options, k); err != nil || len(command.Children) == 0 {
+	shown := *k
+	shown.Path = []*kong.Path{{Command: withFlagsInOrder(command)}}
+	if err := kong.DefaultHelpPrinter(options, &shown); err != nil || len(command.Children) == 0 {
 		return err
 	}
 	next := fmt.Sprintf("\nRun \"%s <command> --help\" for a command's own flags and examples.\n", command.FullPath())

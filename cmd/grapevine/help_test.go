@@ -99,6 +99,38 @@ func TestACommandsHelpHasItsSubcommandsThenItsOwnFlagsThenTheSharedOnes(t *testi
 	}
 }
 
+func TestManyFlagsAreListedByTopic(t *testing.T) {
+	t.Parallel()
+	listed := map[string]bool{}
+	eachCommand(newParser(t).Model.Node, func(command *kong.Node) {
+		sizes := map[string]int{}
+		for _, f := range withFlagsInOrder(command).Flags {
+			if f.Group == nil && slices.Contains(command.Flags, f) {
+				sizes["Flags:"]++
+			} else if f.Group != nil && f.Group.Key != sharedFlags {
+				sizes[f.Group.Title]++
+				listed[f.Name] = true
+			}
+		}
+		for title, size := range sizes {
+			if size > maxUngrouped {
+				t.Errorf("%s has %d flags under %q; add them to flagSections", command.Path(), size, title)
+			}
+		}
+	})
+	for _, s := range flagSections() {
+		for _, name := range s.flags {
+			if !listed[name] {
+				t.Errorf("no command lists --%s under %q", name, s.title)
+			}
+		}
+	}
+	inOrder := regexp.MustCompile(`(?s)\nFlags:.*--data=.*\nEmail:\n +--smtp=.*\nShared flags:.*--node=`)
+	if help := helpOf(t, "node"); !inOrder.MatchString(help) {
+		t.Errorf("the help of node does not match %s:\n%s", inOrder, help)
+	}
+}
+
 func TestAUsageErrorLeadsToTheHelpOfItsCommand(t *testing.T) {
 	t.Parallel()
 	const (

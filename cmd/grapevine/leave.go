@@ -352,9 +352,9 @@ func (v *forgetVerb) remove(c *console, safely, withLoss removal) (client.Depart
 		return d, err
 	case !v.AcceptLoss:
 		const do = "nothing was changed; start the nodes that are down or, if their disks are gone, add --accept-loss"
-		return d, &hinted{err, do}
+		return d, &hinted{reworded{err, refusal.Detail}, do}
 	}
-	warning := "Warning: " + refusal.Detail + ". They stay unavailable until a disk with a copy returns."
+	warning := "Warning: " + c.nodeNames().Short(refusal.Detail) + ". They stay unavailable until a disk with a copy returns."
 	if v.Revoke {
 		warning += " That of a revoked node cannot."
 	}

@@ -121,6 +121,8 @@ func (h *hinted) Unwrap() error { return h.error }
 // usage is an error in how the command was called.
 type usage struct{ error }
 
+func (u usage) Unwrap() error { return u.error }
+
 // Substrings of the errors that net/http returns if only one side uses TLS.
 const (
 	inClear   = "server gave HTTP response to HTTPS client"
@@ -178,7 +180,7 @@ func run(args []string, out, errs io.Writer, options ...client.Option) (code int
 	if err := useDataDir(c, parsed); err != nil {
 		return report(errs, command, err)
 	}
-	return report(errs, command, parsed.Run(c))
+	return report(errs, command, c.explainRefusal(parsed.Run(c)))
 }
 
 // newConsole returns the console for the global flags.
@@ -274,8 +276,10 @@ func (c *console) withAdvice(err error) error {
 			do = noSecret
 		case p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden:
 			do = "pass this cluster's secret with --secret-file FILE"
-		case p.Status == http.StatusNotFound || p.Status == http.StatusUnprocessableEntity:
-			do = "check the name in the message; `grapevine peers` lists the nodes and their ids"
+		case p.Status == http.StatusNotFound:
+			do = "check the names and ids: " + helpCommand(c.command.Parent) + " names commands that list them"
+		case p.Status < http.StatusTooManyRequests:
+			do = "correct that, and run the command again; " + helpCommand(c.command) + " describes its arguments"
 		}
 		return &hinted{err, do}
 	}

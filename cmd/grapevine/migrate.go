@@ -160,7 +160,7 @@ func withMigrationAdvice(c *console, err error) error {
 	}
 	if p, ok := errors.AsType[*client.Problem](err); ok && p.Status == http.StatusConflict {
 		what, do, _ := strings.Cut(p.Detail, "; ")
-		return &hinted{errors.New(what), do}
+		return &hinted{reworded{err, what}, do}
 	}
 	if !errors.As(err, new(*client.Problem)) && !errors.As(err, new(*url.Error)) {
 		return &hinted{err, "run the command again; it goes on where it stopped"}

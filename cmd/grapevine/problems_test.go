@@ -79,7 +79,8 @@ func losePartition(s *simulatedSite) {
 	}
 	time.Sleep(time.Minute)
 	for _, o := range owners {
-		if out, ok := s.try("forget --yes " + string(o)); ok || !strings.Contains(out, "add --accept-loss") {
+		out, ok := s.try("forget --yes " + string(o))
+		if ok || !strings.Contains(out, "add --accept-loss") || strings.Contains(out, "accept_loss") {
 			s.T.Fatalf("forget does not refuse to drop the last copy: %s", out)
 		}
 		s.says("forget --accept-loss "+string(o), "")

@@ -62,8 +62,6 @@ func (v *restoreVerb) lostFailed(c *console, err error) error {
 		return &hinted{errors.New("the node cannot restore lost partitions"), "upgrade all nodes first"}
 	case isProblem && p.Status < 500 && p.Status != http.StatusConflict:
 		return c.withAdvice(err)
-	case isProblem: // the node's answer may name a command
-		err = errors.New(c.adaptAdvice(err.Error(), v.operator))
 	}
 	return &hinted{err, "see `grapevine status`, then run the same command again"}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -140,6 +141,9 @@ func (v *planVerb) Run(c *console) error {
 		return err
 	}
 	p, err := c.client.Plan(c.ctx, client.RingChanges{Add: v.Add, Remove: v.Remove, Weight: weight, Zone: zone})
+	if client.StatusOf(err) == http.StatusNotFound {
+		return &hinted{err, "check the name in the message; `grapevine peers` lists the nodes and their ids"}
+	}
 	if err != nil {
 		return c.withAdvice(err)
 	}

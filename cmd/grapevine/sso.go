@@ -60,7 +60,7 @@ type setSSOVerb struct {
 	operator         `embed:""`
 	Issuer           string `placeholder:"URL" help:"The provider's issuer, exactly as it writes it."`
 	ClientID         string `placeholder:"ID" help:"The ID of the client that you have registered there."`
-	ClientSecretFile string `placeholder:"FILE" help:"File with the client's secret."`
+	ClientSecretFile string `field:"client_secret" placeholder:"FILE" help:"File with the client's secret."`
 	Name             string `help:"The provider's name on the login button."`
 	Scope            string `help:"The scopes to ask for, instead of openid profile email."`
 	Only             *bool  `negatable:"" help:"Allow no other way to log in or sign up."`

@@ -25,8 +25,8 @@ func (v *testEmailVerb) Run(c *console) error {
 	}
 	err = api.SendTestEmail(c.ctx, v.To)
 	if status := client.StatusOf(err); status == http.StatusConflict || status == http.StatusUnprocessableEntity {
-		return &hinted{err, c.adaptAdvice("check the address, and smtp and mail-from in "+
-			"`grapevine config list --secret-file FILE` or among the node's own settings", v.operator)}
+		return &hinted{err, "check the address, and smtp and mail-from in " +
+			"`grapevine config list --secret-file FILE` or among the node's own settings"}
 	} else if status == http.StatusNotFound {
 		return errEarlierRelease
 	} else if err != nil {

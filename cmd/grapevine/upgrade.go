@@ -60,7 +60,7 @@ func (v *finalizeVerb) Run(c *console) (err error) {
 	u, err = c.client.FinalizeUpgrade(c.ctx)
 	if p, ok := errors.AsType[*client.Problem](err); ok && p.Status == http.StatusConflict {
 		what, do, _ := strings.Cut(p.Detail, "; ")
-		return &hinted{errors.New(what), do}
+		return &hinted{reworded{err, what}, do}
 	}
 	if err != nil {
 		return c.withAdvice(err)

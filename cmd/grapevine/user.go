@@ -34,17 +34,15 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 	if err = act(as); err == nil {
 		return nil
 	}
-	switch p, _ := errors.AsType[*client.Problem](err); {
-	case errors.As(err, new(*hinted)):
+	switch status := client.StatusOf(err); {
+	case errors.As(err, new(*hinted)), errors.As(err, new(usage)):
 		return err
-	case p == nil || p.Status >= http.StatusTooManyRequests:
-		return c.withAdvice(err)
-	case p.Status == http.StatusUnauthorized, p.Status == http.StatusForbidden:
+	case status == http.StatusForbidden && s.AccountToken == "":
+		return &hinted{err, "the operator token does not allow this; see " + helpCommand(c.command)}
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return &hinted{err, "set GRAPEVINE_ACCOUNT_TOKEN to the token of an account with the required role; or unset it, and pass this cluster's secret with --secret-file"}
-	case p.Status != http.StatusNotFound:
-		return &hinted{err, "correct that, and run the command again; --help describes its arguments"}
 	}
-	return &hinted{err, "check the names and ids: " + helpCommand(c.command.Parent) + " names commands that list them"}
+	return c.withAdvice(err)
 }
 
 // moderate performs an action, and prints its entry of the audit log.
@@ -273,14 +271,15 @@ type actionFlags struct {
 
 // lasting has the flag of something that can have an end.
 type lasting struct {
-	Days float64 `placeholder:"N" help:"End it automatically after this many days."`
+	Days float64 `field:"expires_at" placeholder:"N" help:"End it automatically after this many days."`
 }
 
 func (l lasting) end() time.Time {
 	if l.Days == 0 {
 		return time.Time{}
 	}
-	return time.Now().Add(time.Duration(l.Days * float64(24*time.Hour))).Truncate(time.Second)
+	const mostDays = 100_000 // many more would overflow a time.Duration
+	return time.Now().Add(time.Duration(min(l.Days, mostDays) * float64(24*time.Hour))).Truncate(time.Second)
 }
 
 // actionVerb performs the moderation action that has the name of the verb.
