@@ -20,6 +20,8 @@ func TestThreadsInTimelines(t *testing.T) {
 		"a thread is in order around a part that is hidden":   threadWithAHiddenPart,
 		"the place in a thread survives deletions":            placeAmongDeletions,
 		"an unfolded thread at the top stays put":             unfoldedAtTheTop,
+		"a thread that has grown since the marker is whole":   grownSinceTheMarker,
+		"a thread that is left behind goes on further up":     grownFurtherUp,
 	})
 }
 
@@ -143,6 +145,38 @@ func placeInAThread(t *testing.T, s *browsertest.Fixture) {
 		p.Until(fmt.Sprintf(`%s.includes(%q)`, timelineText, wholeThread(grown[1])))
 		a.Post("the latest")
 	}
+}
+
+// returnToThread opens Home on a new device. Its marker is at a thread of three parts, which some posts followed,
+// and then more parts.
+func returnToThread(s *browsertest.Fixture, a *browsertest.Account, between, parts int) *browsertest.Tab {
+	a.T.Helper()
+	for range 12 {
+		a.Post("older")
+	}
+	third := writeParts(a, "", 1, 3)
+	a.Call("PUT", "/v1/markers/home", map[string]any{"last_read_id": third})
+	postMany(a, between)
+	last := writeParts(a, third, 4, parts)
+	p := s.Page(a, "/about")
+	awaitHome(p, last)
+	p.GoTo("/home")
+	isAt(p, "part 1")
+	return p
+}
+
+func grownSinceTheMarker(t *testing.T, s *browsertest.Fixture) {
+	p := returnToThread(s, s.Join(t, "returner"), 15, 40)
+	p.Until(fmt.Sprintf(`%s.includes(%q)`, timelineText, wholeThread(40)))
+	isAt(p, "part 1")
+}
+
+func grownFurtherUp(t *testing.T, s *browsertest.Fixture) {
+	p := returnToThread(s, s.Join(t, "latecomer"), 45, 5)
+	for _, line := range []string{"number 15", "number 30", "number 44"} {
+		scrollTowards(p, line, -1)
+	}
+	p.Until(fmt.Sprintf(`%s.startsWith(%q)`, timelineText, "part 4-part 5|number 44"))
 }
 
 func threadLosesItsEnd(t *testing.T, s *browsertest.Fixture) {

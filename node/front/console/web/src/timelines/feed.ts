@@ -8,7 +8,7 @@ import type { Post } from '../core/types';
 import { expectPosts, holdPosts } from '../store/posts';
 import { type Block, cut, distribute, type Group, giveUp, insert, keepOnly, linksOf } from './blocks';
 import { contextOf, type FeedEntry, linked, parentOfGone, readContext } from './context';
-import { arrange, shownOf, type Thread } from './threads';
+import { arrange, type ReadThread, shownOf, type Thread } from './threads';
 
 export interface Query {
   cursor?: string;
@@ -81,7 +81,7 @@ export class Feed {
 
   private threads: Thread[] = [];
   /** Those that the reader has had in view since asking for the newest posts. */
-  private reading: Thread[] = [];
+  private reading: ReadThread[] = [];
   private readonly unfolded = new Set<string>();
   /** The cursor of what is newer than the last read of the top. */
   private head: string | undefined;
@@ -115,10 +115,17 @@ export class Feed {
     return arrange({ posts, context, parentOfGone, reading: this.reading, unfolded: this.unfolded });
   }
 
+  private noteReading(inView: Position[]) {
+    const now = new Set(inView.map(({ id }) => id));
+    const read = new Set([...now, ...this.reading.flatMap((thread) => thread.ids)]);
+    this.reading = this.threads
+      .filter((thread) => thread.ids.some((id) => read.has(id)))
+      .map((thread) => ({ ...thread, isLeftBehind: !thread.ids.some((id) => now.has(id)) }));
+  }
+
   /** Groups the posts of blocks into threads, and shows them. What the reader has in view stays where it is. */
   private show(blocks: Block[], inView = this.target ? [] : this.inView()) {
-    const read = new Set([...inView.map(({ id }) => id), ...this.reading.flatMap((thread) => thread.ids)]);
-    if (inView.length > 0) this.reading = this.threads.filter((thread) => thread.ids.some((id) => read.has(id)));
+    if (inView.length > 0) this.noteReading(inView);
     for (const block of blocks) if (block.entries) block.links = linksOf(block.entries);
     this.threads = this.arranged(blocks.map((b) => b.links));
     batch(() => {
@@ -236,16 +243,23 @@ export class Feed {
     });
   }
 
-  /** Puts the next newer page above the blocks. */
+  /** Puts the next newer page above the blocks, and more while they continue a thread that is being read. */
   async loadNewer() {
-    const cursor = this.newer.peek();
-    const page = cursor && (await this.read({ cursor }));
-    if (!page || cursor !== this.newer.peek()) return;
-    this.head = page.prev ?? this.head;
-    batch(() => {
-      this.show([...cut(this.unseen(page.entries)), ...this.all()]);
-      this.newer.value = page.entries.length > 0 ? page.prev : undefined;
-    });
+    const isBeingRead = ({ id }: FeedEntry) => {
+      const at = this.threadOf(id)?.at;
+      return this.reading.some((thread) => thread.at === at);
+    };
+    for (let pages = 0; pages < maxOpeningPages; pages++) {
+      const cursor = this.newer.peek();
+      const page = cursor && (await this.read({ cursor }));
+      if (!page || cursor !== this.newer.peek()) return;
+      this.head = page.prev ?? this.head;
+      batch(() => {
+        this.show([...cut(this.unseen(page.entries)), ...this.all()]);
+        this.newer.value = page.entries.length > 0 ? page.prev : undefined;
+      });
+      if (!page.entries.some(isBeingRead)) return;
+    }
   }
 
   /** Shows what waits, in the places that a page would give it: the stream can bring posts out of order. */

@@ -31,6 +31,8 @@ test('the middle of a long thread is folded', () => equal(arranged(long), 'a(3)e
 test('a single post is not folded', () => equal(arranged('d>c c>b b>a a'), 'abcd'));
 test('an unfolded thread stays so as it grows', () => equal(arranged(`h>g g>f ${long}`, { unfolded: new Set('b') }), 'abcdefgh'));
 test('a thread that is being read grows in place', () => equal(arranged('e>d d>b c b>a a', reading('b>a a')), 'c abde'));
+test('a thread that the reader has left behind goes on further up', () =>
+  equal(arranged('e>d d>b c b>a a', { reading: [{ at: 'b', ids: ['a', 'b'], folded: 0, isLeftBehind: true }] }), 'de c ab'));
 test('an answer to what is being read comes above it', () => equal(arranged('d>b! c b>a a', reading('b>a a')), 'd c ab'));
 test('a thread that is being read stays when its newest post goes', () => equal(arranged('b a', reading('c>a b a')), 'a b'));
 test('a thread stays in order across posts that are gone', () =>

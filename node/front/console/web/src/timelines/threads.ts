@@ -18,6 +18,11 @@ export interface Thread {
   folded: number;
 }
 
+export interface ReadThread extends Thread {
+  /** True once it is out of view, where the reader would miss what it gains. */
+  isLeftBehind?: boolean;
+}
+
 export interface Known {
   /** The timeline's own posts, in any order. */
   posts: Linked[];
@@ -26,7 +31,7 @@ export interface Known {
   /** Returns what a deleted or hidden post answers, if that is known. */
   parentOfGone?: (id: string) => string | undefined;
   /** Threads of an earlier result, in its order, that the reader has had in view. */
-  reading?: Thread[];
+  reading?: ReadThread[];
   /** Posts that the reader has asked to see. */
   unfolded?: ReadonlySet<string>;
 }
@@ -112,15 +117,16 @@ function fold(ids: string[], mustStay: (id: string) => boolean) {
  * Returns the threads of a timeline, newest first. Each post, from the newest on, takes along the posts above it that no
  * newer one has taken. So a post appears once, and older pages only add threads at the end.
  *
- * A thread that is being read keeps its posts and its place. It grows only by what its last author adds to it.
+ * A thread that is being read keeps its posts and its place. It grows only by what its last author adds to it, and
+ * only until it is left behind.
  */
 export function arrange(known: Known): Thread[] {
   const { reading = [], unfolded } = known;
   const pool = new Pool(known);
-  const held = reading.map(({ at, ids }) => ({ at, chain: ids.flatMap((id) => pool.take(id) ?? []) }));
-  for (const { at, chain } of held) {
+  const held = reading.map((thread) => ({ ...thread, chain: thread.ids.flatMap((id) => pool.take(id) ?? []) }));
+  for (const { at, chain, isLeftBehind } of held) {
     const last = chain.at(-1);
-    if (last) chain.push(...pool.takeBelow(last, (reply) => reply.author === last.author && reply.id > at));
+    if (last && !isLeftBehind) chain.push(...pool.takeBelow(last, (reply) => reply.author === last.author && reply.id > at));
   }
 
   const seen = new Set(reading.flatMap(shownOf));
