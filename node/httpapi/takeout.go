@@ -38,7 +38,8 @@ func (a *api) takeoutRoutes() {
 		Summary: "Import an exported account, Mastodon's archive, or a CSV file into your account",
 		Description: "Imports the profile, settings, published and scheduled posts (with their versions, files, polls and quotes), likes, bookmarks, pins, votes, follows, friends, blocks, mutes and " +
 			"lists. Your username, email address, role and standing are unchanged. Posts keep their original time, are marked with imported_at, and mention " +
-			"nobody; direct posts are visible only to you. Other accounts are matched by ID or name, and friends receive a request. Likes are " +
+			"nobody; direct posts are visible only to you. Other accounts are matched by ID, address or name, and " +
+			"friends receive a request. Likes are " +
 			"restored for posts that exist here, and votes for polls that are still open. `skipped` also lists posts that were imported " +
 			"without their poll's votes, or without the post that they reply to or quote. Repeating an import adds nothing. The limit is 2 " +
 			"GiB: split a larger file, and repeat its first line in each part.\n\n" +

@@ -47,6 +47,7 @@ func TestTwoClustersFederateInBothDirectionsWhileEachLosesANode(t *testing.T) {
 				twinNodesDie(stories)
 				tell(twinStory.likesAndReposts, twinStory.pins, twinStory.threads, twinStory.polls, twinStory.quotes, twinStory.deletions,
 					twinStory.profiles, twinStory.followRequests, twinStory.blocks, twinStory.reports, twinStory.moves, twinStory.accountDeletion)
+				tell(twinStory.exportMoves)
 				stories[0].moderation()
 				vine.Converge()
 				oak.Converge()
@@ -440,6 +441,24 @@ func (s twinStory) moves() {
 	s.ok(old.ExportTable(s.ctx, "me", "following", &follows))
 	mustValue(now.Import(s.ctx, "me", &follows))
 	s.becomes("whom the new account follows", s.neighbour.address, func() any { return twinNames(now.Following(s.ctx, now.id, twinPage)) })
+}
+
+// exportMoves takes an account's export from ada's cluster to bob's. Both have a member called cy.
+func (s twinStory) exportMoves() {
+	old, now := s.ada.cluster.member("fay_old"), s.bob.cluster.member("fay_new")
+	s.ada.cluster.Converge()
+	s.bob.cluster.Converge()
+	s.ok(old.Follow(s.ctx, old.id, s.neighbour.id))
+	s.ok(old.BlockUser(s.ctx, old.id, old.lookUp("@"+s.cy.address)))
+	s.ada.cluster.Converge()
+
+	var export bytes.Buffer
+	s.ok(old.Export(s.ctx, "me", &export))
+	s.is("the skipped lines", len(mustValue(now.Import(s.ctx, "me", &export)).Skipped), 0)
+	following := func() any { return twinNames(now.Following(s.ctx, now.id, twinPage)) }
+	s.becomes("whom the new account follows", s.neighbour.address, following)
+	s.is("whom it blocks", twinNames(now.Blocks(s.ctx, now.id, twinPage)), "cy")
+	s.ok(now.Unfollow(s.ctx, now.id, s.neighbour.abroad))
 }
 
 // moderation has bob's cluster require signed fetches, and limit and suspend the other.

@@ -180,6 +180,8 @@ type header struct {
 	Version    int       `json:"version"`
 	ExportedAt time.Time `json:"exported_at"`
 	User       person    `json:"user"`
+	// Domain is that of the community if it federates. It completes the addresses of the members in the file.
+	Domain string `json:"domain,omitempty"`
 }
 
 // person is another account in a file.

@@ -44,7 +44,7 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 		return err
 	}
 	out := &writer{Writer: bufio.NewWriterSize(w, 32<<10), omitted: []string{}}
-	if err := out.line(header{typeHeader, version, s.Now().UTC(), personOf(u)}); err != nil {
+	if err := out.line(header{typeHeader, version, s.Now().UTC(), personOf(u), s.domain(ctx)}); err != nil {
 		return err
 	}
 	for _, url := range []string{u.Avatar, u.Header} {

@@ -24,8 +24,8 @@ import (
 //
 // From an export it imports the display name, bio, images and fields; posts with their files, as
 // the account's own; marks on posts that exist here; relations to accounts with the same id here
-// or, failing that, the same name; and lists. Friends get a friend request as usual, and followed
-// accounts of other servers, which are found by their addresses, a follow request.
+// or, failing that, the same address or name; and lists. Friends get a friend request as usual, and
+// followed accounts of other servers, which are found by their addresses, a follow request.
 //
 // It fails with Invalid if the file is not an export. A line that cannot be imported is skipped and
 // reported. Data imported before a failure is kept.
@@ -114,6 +114,7 @@ type importer struct {
 	line     int    // the current one
 	lines    int    // of an export so far, without blank ones
 	exporter string // the id of the exported account
+	origin   string // the domain of its community, if the file names one
 	done     social.Imported
 	skips    map[[2]string]int // type and reason → index in done.Skipped
 
@@ -225,9 +226,10 @@ func (im *importer) importLine(ctx context.Context, b []byte) error {
 			Type    string
 			Version int
 			User    person
+			Domain  string
 		}
 		_ = json.Unmarshal(b, &h) // only the type and the version must be right
-		if im.exporter = h.User.ID; h.Type != typeHeader || h.Version != version {
+		if im.exporter, im.origin = h.User.ID, h.Domain; h.Type != typeHeader || h.Version != version {
 			return errNoFile
 		}
 		return nil
@@ -307,7 +309,8 @@ func (im *importer) importTyped(ctx context.Context, kind string, b []byte) erro
 	case typeSender:
 		return importOne(ctx, im, kind, b, im.acceptedSender)
 	case typeMember:
-		if queueLine(im, &im.pendingMembers, typeMember, b, func(l memberLine) member { return member{l.List, l.person} }) {
+		toMember := func(l memberLine) member { return member{l.List, im.withAddress(l.person)} }
+		if queueLine(im, &im.pendingMembers, typeMember, b, toMember) {
 			return im.flushMembers(ctx)
 		}
 	case typeFollower, typeApplicant, typeAsked,

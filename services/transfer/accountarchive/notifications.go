@@ -91,6 +91,7 @@ func (im *importer) policy(ctx context.Context, p social.NotificationPolicy) err
 }
 
 func (im *importer) acceptedSender(ctx context.Context, p person) error {
+	p = im.withAddress(p)
 	ids, err := im.localIDs(ctx, []person{p})
 	switch {
 	case err != nil:

@@ -1,9 +1,11 @@
 package accountarchive
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
 
@@ -66,7 +68,10 @@ func (im *importer) relationOf(kind string) *relation {
 // relate handles a line that describes a relation.
 func (im *importer) relate(ctx context.Context, kind string, b []byte) error {
 	r := im.relationOf(kind)
-	if queueLine(im, &r.pending, kind, b, func(l personLine) personLine { return l }) {
+	if queueLine(im, &r.pending, kind, b, func(l personLine) personLine {
+		l.person = im.withAddress(l.person)
+		return l
+	}) {
 		return im.flushPeople(ctx, r)
 	}
 	return nil
@@ -185,12 +190,13 @@ func (im *importer) localIDs(ctx context.Context, people []person) ([]string, er
 	if len(people) == 0 {
 		return nil, nil
 	}
-	ids, names := make([]string, len(people)), make([]string, len(people))
+	ids, names, own := make([]string, len(people)), make([]string, len(people)), im.domain(ctx)
 	for i, p := range people {
 		if _, isID := social.SlotOf(p.ID); isID && !social.IsRemote(p.ID) {
 			ids[i] = p.ID
 		}
-		names[i] = social.FoldName(p.Username)
+		member, _ := text.LocalName(p.Username, own) // another community's export has our members' addresses
+		names[i] = social.FoldName(cmp.Or(member, p.Username))
 	}
 	users, err := im.Users.GetMany(ctx, ids)
 	if err != nil {

@@ -41,17 +41,35 @@ func personOf(u social.User) person {
 	return p
 }
 
+// domain returns the community's domain, or "" unless it federates.
+func (s *Service) domain(ctx context.Context) string {
+	if s.Federation == nil || !s.Federation.On(ctx) {
+		return ""
+	}
+	return strings.TrimPrefix(s.Federation.Base(), "https://")
+}
+
+// withAddress gives a member of the community that an export comes from their address there.
+func (im *importer) withAddress(p person) person {
+	if im.origin != "" && !strings.Contains(p.Username, "@") {
+		p.address = p.Username + "@" + im.origin
+	}
+	return p
+}
+
 // findRemote replaces the ids of people with an address on another server, if the community federates.
 // A member with the same name is somebody else then. The id is "" if that server has no such account, or
 // does not answer.
 func (im *importer) findRemote(ctx context.Context, people []person, ids []string) {
-	if im.Federation == nil || !im.Federation.On(ctx) {
+	own, addresses := im.domain(ctx), map[int]string{}
+	if own == "" {
 		return
 	}
-	own, addresses := strings.TrimPrefix(im.Federation.Base(), "https://"), map[int]string{}
 	for i, p := range people {
 		address, ok := text.SpelledAddress(p.name())
-		if _, isMember := text.LocalName(address, own); ok && !isMember {
+		_, isMember := text.LocalName(address, own)
+		isFoundByID := ids[i] != "" && ids[i] == p.ID && !social.IsRemote(p.ID)
+		if ok && !isMember && !isFoundByID {
 			addresses[i] = address
 		}
 	}

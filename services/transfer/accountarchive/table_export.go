@@ -15,10 +15,7 @@ func (s *Service) ExportTable(ctx context.Context, who social.Identity, ref, kin
 	if err := s.Check(ctx, who, ref, kind); err != nil {
 		return nil, err
 	}
-	t := &tableWriter{Service: s, who: who}
-	if s.Federation != nil && s.Federation.On(ctx) {
-		t.base = s.Federation.Base()
-	}
+	t := &tableWriter{Service: s, who: who, host: s.domain(ctx)}
 	var err error
 	switch kindOf[kind] {
 	case typeFollowing:
@@ -55,17 +52,17 @@ func followCells(r social.Relation) []string {
 type tableWriter struct {
 	*Service
 	who  social.Identity
-	base string // of the community's URIs; "" unless it federates
+	host string // the community's; "" unless it federates
 	rows [][]string
 }
 
 func (t *tableWriter) add(cells ...string) { t.rows = append(t.rows, cells) }
 
 func (t *tableWriter) address(u social.User) string {
-	if u.Origin != nil || t.base == "" {
+	if u.Origin != nil || t.host == "" {
 		return u.Username
 	}
-	return u.Username + "@" + strings.TrimPrefix(t.base, "https://")
+	return u.Username + "@" + t.host
 }
 
 type userList func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)
@@ -111,7 +108,7 @@ func (t *tableWriter) bookmarks(ctx context.Context) error {
 		for _, p := range page {
 			if p.Origin != nil {
 				t.add(p.Origin.URI)
-			} else if t.base != "" && !p.LocalOnly {
+			} else if t.host != "" && !p.LocalOnly {
 				t.add(t.Federation.PostURI(p.ID))
 			}
 		}
