@@ -144,6 +144,10 @@ func (w *inboundWorld) explainSaysWhyAPostHasNotArrived() {
 	w.Equal(broken.Host, mustValue(w.Operator().Servers(w.ctx, social.ServerQuery{Order: "backlog"}, firstPage)).Items[0].Host)
 	w.advance(time.Minute)
 	w.Equal("1", w.Metric(1, `grapevine_federation_backlog{state="failing"}`)+w.Metric(2, `grapevine_federation_backlog{state="failing"}`))
+
+	w.Succeeds(w.Operator().SetDomainRule(w.ctx, fine.Host, social.NewDomainRule{Action: social.DomainSuspend}))
+	w.Settle()
+	w.has(explained(id, fine), "its domain is suspended")
 }
 
 func (w *inboundWorld) aServerThatIsDownIsProbedAndResumed() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -55,7 +56,7 @@ func (s *Service) explain(ctx context.Context, viewer *social.Identity, id strin
 		ID: id, Kind: "unknown", Verdict: []string{}, Places: []apitypes.ExplainedPlace{},
 		Rows: []apitypes.ExplainedRow{}, Replicas: map[string]string{},
 	}
-	first, second, isPair := strings.Cut(id, ":")
+	first, second, isPair := cutPair(id)
 	var err error
 	switch {
 	case isPair:
@@ -71,6 +72,16 @@ func (s *Service) explain(ctx context.Context, viewer *social.Identity, id strin
 	}
 	e.conclude()
 	return e.out, nil
+}
+
+// addressWithPort matches the start of an id whose first colon belongs to an address.
+var addressWithPort = regexp.MustCompile(`^@[^:@]+@[^:]+:\d{1,5}\b`)
+
+// cutPair splits an id at the colon that joins a pair.
+func cutPair(id string) (first, second string, isPair bool) {
+	address := addressWithPort.FindString(id)
+	first, second, isPair = strings.Cut(id[len(address):], ":")
+	return address + first, second, isPair
 }
 
 // badID returns the error for an id that cannot be explained.
@@ -208,15 +219,28 @@ func (e *explanation) name(ref string) (user string, err error) {
 
 // address is like name for an account of another server, which has no claim to its address.
 func (e *explanation) address(address string) (string, error) {
-	user, err := e.cfg.Users.Resolve(e.ctx, "@"+address)
+	user, err := e.resolve("@" + address)
 	if social.KindOf(err) == social.NotFound {
-		e.out.Verdict = append(e.out.Verdict, "no account with this address is stored, or it is suspended")
+		verdict := "no account with this address is stored"
+		if e.viewer != nil {
+			verdict += ", or it is suspended"
+		}
+		e.out.Verdict = append(e.out.Verdict, verdict)
 		return "", nil
 	}
 	if err == nil {
 		e.fetch(schema.User(user))
 	}
 	return user, err
+}
+
+// resolve returns the id of an account. Only the operator finds one that is suspended.
+func (e *explanation) resolve(ref string) (string, error) {
+	if e.viewer != nil {
+		return e.cfg.Users.Resolve(e.ctx, ref)
+	}
+	u, _, err := e.cfg.Users.Inspect(e.ctx, ref)
+	return u.ID, err
 }
 
 // ref resolves an id or an @name to an id.

@@ -48,6 +48,7 @@ type Config struct {
 	// Users finds the accounts of other servers by their addresses, and the names of members after a loss.
 	Users interface {
 		Resolve(ctx context.Context, ref string) (string, error)
+		Inspect(ctx context.Context, ref string) (social.User, social.Mailbox, error)
 		LostClaims(ctx context.Context, lost int, isLost func(store.Slot) bool) ([]store.Mutation, error)
 	}
 	// Policy keeps the community closed when lost partitions are served again.
