@@ -44,7 +44,10 @@ func (s *Service) screenName(ctx context.Context, m social.ChannelMessage) error
 	if _, _, private := social.SplitChannel(m.Channel); private {
 		return nil
 	}
-	return s.screen(ctx, m.Author, "channel", strings.NewReplacer(".", " ", "_", " ").Replace(m.Channel))
+	// A filter can have the words of the name, or its separators too. With spaces around those, the name is no link.
+	words, spelled := strings.NewReplacer(".", " ", "_", " "), strings.NewReplacer(".", " . ")
+	screen := func(r *strings.Replacer) error { return s.screen(ctx, m.Author, "channel", r.Replace(m.Channel)) }
+	return cmp.Or(screen(words), screen(spelled))
 }
 
 // compose validates n and builds the message.

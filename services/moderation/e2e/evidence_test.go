@@ -109,10 +109,13 @@ func TestWhateverIsPublishedCanBeReportedRemovedAndRestoredOnAppeal(t *testing.T
 		}
 
 		w.Succeeds(w.As("mia", 0).AddFilter(ctx, social.NewFilter{Phrase: "pills", Action: "block"}))
+		w.Succeeds(w.As("mia", 0).AddFilter(ctx, social.NewFilter{Phrase: "spam.example", Action: "block"}))
 		w.Succeeds(w.Operator().ChangeSettings(ctx, social.SettingsPatch{NewcomerDays: new(7)}))
 		w.Settle()
 		w.Refused(422, "title")(ada.CreateChannel(ctx, client.NewChannel{Title: "cheap pills"}))
 		w.Refused(422, "channel")(ada.Publish(ctx, client.NewMessage{Channel: "cheap-pills", Message: "hello"}))
+		w.Refused(422, "channel")(ada.Publish(ctx, client.NewMessage{Channel: "spam.example", Message: "hello"}))
+		w.Succeeds(ada.Publish(ctx, client.NewMessage{Channel: "news.org", Message: "a name is not a link"}))
 		w.Refused(422, "link")(ada.Publish(ctx, client.NewMessage{Channel: "lobby", Message: "https://shop.example"}))
 	})
 }
