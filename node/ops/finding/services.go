@@ -75,7 +75,8 @@ func serviceKinds() []Kind {
 		Advice: renewFiles,
 	}, {
 		Code: EmailRequired, Severity: degraded, Check: CheckStatus,
-		Advice: setUpMail + "; or run `grapevine community set --no-require-email --secret-file FILE`",
+		Advice: setUpMail + "; or run `grapevine community set --no-require-email --secret-file FILE`, " +
+			"and pass the links in the nodes' logs on to those who have signed up meanwhile",
 	}, {
 		Code: ProviderLacksURL, Severity: degraded, Check: CheckStatus,
 		Advice: "run `grapevine config set --public-url https://DOMAIN --secret-file FILE`, and restart one node " +
