@@ -354,7 +354,8 @@ func (v *forgetVerb) remove(c *console, safely, withLoss removal) (client.Depart
 		const do = "nothing was changed; start the nodes that are down or, if their disks are gone, add --accept-loss"
 		return d, &hinted{reworded{err, refusal.Detail}, do}
 	}
-	warning := "Warning: " + c.nodeNames().Short(refusal.Detail) + ". They stay unavailable until a disk with a copy returns."
+	loss := c.nodeNames().Short(refusal.Detail)
+	warning := "Warning: " + loss + ". They stay unavailable until a disk with a copy returns."
 	if v.Revoke {
 		warning += " That of a revoked node cannot."
 	}
