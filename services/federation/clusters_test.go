@@ -449,15 +449,34 @@ func (s twinStory) exportMoves() {
 	s.ada.cluster.Converge()
 	s.bob.cluster.Converge()
 	s.ok(old.Follow(s.ctx, old.id, s.neighbour.id))
-	s.ok(old.BlockUser(s.ctx, old.id, old.lookUp("@"+s.cy.address)))
+	// Each cluster stores both polls, under different IDs.
+	poll := &social.NewPoll{Options: []string{"yes", "no"}, EndsAt: time.Now().Add(time.Hour)}
+	theirs := s.neighbour.posts(client.NewPost{Text: "from the old community", Poll: poll})
+	ours := s.cy.posts(client.NewPost{Text: "from the new one", Poll: poll})
 	s.ada.cluster.Converge()
+	s.bob.cluster.Converge()
+	now.lookUp(s.neighbour.uriOf(theirs))
+	for _, id := range []string{theirs.ID, old.lookUp(s.cy.uriOf(ours))} {
+		s.ok(old.Like(s.ctx, id))
+		s.ok(old.Bookmark(s.ctx, id))
+		s.ok(old.Vote(s.ctx, id, 0))
+	}
+	s.ok(old.BlockUser(s.ctx, old.id, old.lookUp("@"+s.bob.address)))
+	s.ada.cluster.Converge()
+	s.bob.cluster.Converge()
 
 	var export bytes.Buffer
-	s.ok(old.Export(s.ctx, "me", &export))
-	s.is("the skipped lines", len(mustValue(now.Import(s.ctx, "me", &export)).Skipped), 0)
+	s.becomes("the exported likes and votes, which fan-out lists", 4, func() any {
+		export.Reset()
+		s.ok(old.Export(s.ctx, "me", &export))
+		return strings.Count(export.String(), `"type":"like"`) + strings.Count(export.String(), `"type":"vote"`)
+	})
+	done := mustValue(now.Import(s.ctx, "me", &export))
+	counts := fmt.Sprint(done.Likes, done.Bookmarks, done.Votes, done.Skipped)
+	s.is("the likes, bookmarks, votes and skipped lines", counts, "2 2 2 []")
 	following := func() any { return twinNames(now.Following(s.ctx, now.id, twinPage)) }
 	s.becomes("whom the new account follows", s.neighbour.address, following)
-	s.is("whom it blocks", twinNames(now.Blocks(s.ctx, now.id, twinPage)), "cy")
+	s.is("whom it blocks", twinNames(now.Blocks(s.ctx, now.id, twinPage)), "bob")
 	s.ok(now.Unfollow(s.ctx, now.id, s.neighbour.abroad))
 }
 

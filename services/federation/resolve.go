@@ -159,7 +159,7 @@ func (c resolver) storedPost(ctx context.Context, url string) (social.Post, erro
 }
 
 // Posts returns the ids of the posts at some URIs or URLs, as far as it finds them within wait. It fetches those
-// that are not stored, but not their parents.
+// that are not stored unless wait is 0, but not their parents.
 func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) map[string]string {
 	c, err := s.open(ctx)
 	if err != nil {
@@ -169,19 +169,27 @@ func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) 
 	ids := make([]string, len(uris))
 	var lookups sync.WaitGroup
 	for i, uri := range uris {
-		lookups.Go(func() {
-			_ = accounts.lookUp(ctx, 2*wait, func(ctx context.Context) error { // the caller reports what is missing
-				uri, err := c.cfg.Foreign.URI(ctx, c.base, uri)
-				if err != nil {
-					return err
-				}
-				p, err := remotePosts.briefly(ctx, wait).referred(ctx, uri, maxDepth)
-				if err == nil {
-					ids[i] = p.ID
-				}
+		find := func(ctx context.Context) error { // the caller reports what is missing
+			uri, err := c.cfg.Foreign.URI(ctx, c.base, uri)
+			if err != nil {
 				return err
-			})
-		})
+			}
+			var p social.Post
+			if wait == 0 {
+				p, _, err = remotePosts.admittedPost(ctx, uri)
+			} else {
+				p, err = remotePosts.briefly(ctx, wait).referred(ctx, uri, maxDepth)
+			}
+			if err == nil {
+				ids[i] = p.ID
+			}
+			return err
+		}
+		if wait == 0 {
+			_ = find(ctx)
+		} else {
+			lookups.Go(func() { _ = accounts.lookUp(ctx, 2*wait, find) })
+		}
 	}
 	lookups.Wait()
 	found := map[string]string{}

@@ -222,10 +222,12 @@ type (
 	markLine struct {
 		Type social.MarkKind `json:"type"`
 		Post string          `json:"post"`
+		URI  string          `json:"uri,omitempty"`
 	}
 	voteLine struct {
 		Type string `json:"type"`
 		social.ArchivedVote
+		URI string `json:"uri,omitempty"`
 	}
 	reactionLine struct {
 		Type         string `json:"type"`

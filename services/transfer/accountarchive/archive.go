@@ -56,7 +56,7 @@ func (im *importer) archivedMarks(
 		if im.line = number; o.ids[uri] == "" {
 			return foreign(uri)
 		}
-		if queueItem(im, &im.pendingMarks[slices.Index(marks[:], mark)], o.ids[uri]) {
+		if queueItem(im, &im.pendingMarks[slices.Index(marks[:], mark)], markLine{Post: o.ids[uri]}) {
 			return im.flushMarks(ctx)
 		}
 		return nil

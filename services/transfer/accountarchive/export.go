@@ -105,10 +105,14 @@ func (s *Service) exportPosts(ctx context.Context, out *writer, who social.Ident
 
 func (s *Service) exportMarks(ctx context.Context, out *writer, who social.Identity) error {
 	for _, mark := range marks {
+		var uris map[string]string // of the current page
 		err := exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (page social.Page[string], err error) {
 			page.Items, page.Next, err = s.Posts.ArchiveMarks(ctx, mark, who.User, pageReq.Cursor, pageReq.Limit)
+			if err == nil && mark != social.MarkPin { // only the copy of one's own post can be pinned
+				uris, err = s.uris(ctx, page.Items)
+			}
 			return page, err
-		}, func(post string) any { return markLine{mark, post} })
+		}, func(post string) any { return markLine{mark, post, uris[post]} })
 		if err != nil {
 			return err
 		}
@@ -117,10 +121,19 @@ func (s *Service) exportMarks(ctx context.Context, out *writer, who social.Ident
 }
 
 func (s *Service) exportVotes(ctx context.Context, out *writer, who social.Identity) error {
+	var uris map[string]string // of the current page
 	return exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (page social.Page[social.ArchivedVote], err error) {
 		page.Items, page.Next, err = s.Posts.ArchiveVotes(ctx, who.User, pageReq.Cursor, pageReq.Limit)
+		if err != nil {
+			return page, err
+		}
+		posts := make([]string, len(page.Items))
+		for i, v := range page.Items {
+			posts[i] = v.Post
+		}
+		uris, err = s.uris(ctx, posts)
 		return page, err
-	}, func(v social.ArchivedVote) any { return voteLine{typeVote, v} })
+	}, func(v social.ArchivedVote) any { return voteLine{typeVote, v, uris[v.Post]} })
 }
 
 func (s *Service) exportReactions(ctx context.Context, out *writer, who social.Identity) error {

@@ -132,7 +132,7 @@ type importer struct {
 
 	pendingPosts     pending[social.ArchivedPost]
 	pendingEdits     pending[social.ArchivedEdit]
-	pendingMarks     [len(marks)]pending[string]
+	pendingMarks     [len(marks)]pending[markLine]
 	relations        []*relation
 	pendingMembers   pending[member]
 	pendingBookmarks pending[postURL]
@@ -285,7 +285,8 @@ func (im *importer) importTyped(ctx context.Context, kind string, b []byte) erro
 			return im.flushEdits(ctx)
 		}
 	case string(social.MarkLike), string(social.MarkBookmark), string(social.MarkPin), string(social.MarkThread):
-		if queueLine(im, &im.pendingMarks[slices.Index(marks[:], social.MarkKind(kind))], kind, b, func(l markLine) string { return l.Post }) {
+		ofKind := &im.pendingMarks[slices.Index(marks[:], social.MarkKind(kind))]
+		if queueLine(im, ofKind, kind, b, func(l markLine) markLine { return l }) {
 			return im.flushMarks(ctx)
 		}
 	case typeDomain:
@@ -442,7 +443,9 @@ func (im *importer) flushPosts(ctx context.Context) error {
 }
 
 func (im *importer) vote(ctx context.Context, l voteLine) error {
-	err := im.Posts.ImportVote(ctx, im.who, l.ArchivedVote)
+	err := im.onPost(ctx, l.Post, l.URI, func(id string) error {
+		return im.Posts.ImportVote(ctx, im.who, social.ArchivedVote{Post: id, Choices: l.Choices})
+	})
 	reason, failed := skipReason(err, social.SkipNoSuchPost)
 	if reason != "" {
 		im.skip(typeVote, reason, err.Error(), im.line)

@@ -127,8 +127,9 @@ func (im *importer) flushMarks(ctx context.Context) (err error) {
 	}
 	for n, taken := range [len(marks)]*int{&im.done.Likes, &im.done.Bookmarks, &im.done.Pins, &im.done.Threads} {
 		reasons := make([]string, len(im.pendingMarks[n].items))
-		for i, id := range im.pendingMarks[n].items {
-			if reasons[i], err = skipReason(im.Posts.ImportMark(ctx, marks[n], im.who, id), social.SkipNoSuchPost); err != nil {
+		mark := func(id string) error { return im.Posts.ImportMark(ctx, marks[n], im.who, id) }
+		for i, l := range im.pendingMarks[n].items {
+			if reasons[i], err = skipReason(im.onPost(ctx, l.Post, l.URI, mark), social.SkipNoSuchPost); err != nil {
 				return err
 			}
 		}
