@@ -59,7 +59,7 @@ const reasons = (): Record<Schemas['Skip']['reason'], string> => ({
   malformed: t('Not readable'),
   'no-such-list': t('List not found'),
   'no-such-post': t('Post not found'),
-  'no-such-user': t('Account not found'),
+  'no-such-user': t('Account not found, or its server did not answer'),
   'not-importable': t('Cannot be imported'),
   removed: t('Removed by a moderator'),
   repeated: t('Listed twice'),
