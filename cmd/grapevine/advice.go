@@ -8,11 +8,14 @@ import (
 // secretPlaceholder stands for the secret flag in generic advice.
 const secretPlaceholder = " --secret-file FILE"
 
+// asksNoNode matches the advised commands that select no cluster.
+var asksNoNode = regexp.MustCompile("^`grapevine (node|context|config example)[ `]| --help`$")
+
 // adaptAdvice adapts the commands in advice to this invocation. They get the flags that select the
 // same cluster and the flag that supplied the secret, or no secret flag if the context or the
 // environment supplies it.
-func (c *console) adaptAdvice(do string, as operator) string {
-	secret := secretPlaceholder
+func (c *console) adaptAdvice(do string) string {
+	as, secret := c.operator, secretPlaceholder
 	switch {
 	case as.SecretFile != "":
 		secret = " --secret-file " + shellWord(as.SecretFile)
@@ -22,7 +25,7 @@ func (c *console) adaptAdvice(do string, as operator) string {
 		secret = ""
 	}
 	return regexp.MustCompile(`\x60grapevine [^\x60]*\x60`).ReplaceAllStringFunc(do, func(command string) string {
-		if strings.HasSuffix(command, " --help`") {
+		if asksNoNode.MatchString(command) {
 			return command
 		}
 		secret, asking := secret, c.clusterFlags

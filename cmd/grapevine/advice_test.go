@@ -144,8 +144,8 @@ func TestAdviceKeepsClusterAndSecretFlags(t *testing.T) {
 		"a file":      {as: operator{SecretFile: "s"}, known: "t", want: "look with `grapevine top`, then `grapevine forget x --secret-file s`, or `grapevine leave --node URL`"},
 		"a directory": {as: operator{Data: "d"}, want: "look with `grapevine top`, then `grapevine forget x --data d`, or `grapevine leave --node URL`"},
 	} {
-		asked := console{clusterFlags: c.flags.clusterFlags(), secret: c.known}
-		if got := asked.adaptAdvice(do, c.as); got != c.want {
+		asked := console{clusterFlags: c.flags.clusterFlags(), secret: c.known, operator: c.as}
+		if got := asked.adaptAdvice(do); got != c.want {
 			t.Errorf("%s was named: %s", name, got)
 		}
 	}

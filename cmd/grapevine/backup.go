@@ -263,6 +263,18 @@ func (c *console) progress(what string) client.Progress {
 	}
 }
 
+// waitNotice returns a function that says why a command waits, whenever the reason changes.
+func (c *console) waitNotice() func(error) {
+	var said string
+	return func(why error) {
+		if why.Error() != said {
+			said = why.Error()
+			fmt.Fprintf(c.err, "Waiting, for a few minutes at most: %s\n%s\n", said,
+				c.adaptAdvice("`grapevine status` shows whether data is unreachable or lost. You can interrupt this."))
+		}
+	}
+}
+
 type restoreVerb struct {
 	operator    `embed:""`
 	destructive `embed:""`
@@ -336,6 +348,7 @@ func (v *restoreVerb) Run(c *console) error {
 	}
 	defer f.Close()
 	f.SkipDamagedBlocks = v.SkipDamagedFiles
+	api = api.With(client.WithWaitNotice(c.waitNotice()))
 	if v.Account != "" {
 		return v.restoreAccount(c, api, f)
 	}
@@ -366,12 +379,12 @@ func (v *restoreVerb) Run(c *console) error {
 	if unreadable != warned {
 		warnOfUnreadable(c, unreadable)
 	}
-	undone := c.adaptAdvice(undoneByRestore, v.operator)
+	undone := c.adaptAdvice(undoneByRestore)
 	fmt.Fprintf(c.err, "Warning: %s.\n", undone)
 	fmt.Fprintf(c.err, "Note: %s.\n", settingsNotRestored)
 	notes := []string{undone, settingsNotRestored}
 	if !summary.Whole() {
-		partial := c.adaptAdvice(fmt.Sprintf(partialRestore, summary.Partitions, summary.Header.Partitions()), v.operator)
+		partial := c.adaptAdvice(fmt.Sprintf(partialRestore, summary.Partitions, summary.Header.Partitions()))
 		fmt.Fprintf(c.err, "Warning: %s.\n", partial)
 		notes = append(notes, partial)
 	}
@@ -383,7 +396,7 @@ func (v *restoreVerb) Run(c *console) error {
 	}
 	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists are being rebuilt in the background.\n", summary.Rows, v.File)
 	c.reportLacking(summary.Lacking)
-	c.mentionOverdue(api, v.operator)
+	c.mentionOverdue(api)
 	return nil
 }
 

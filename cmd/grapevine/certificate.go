@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -54,7 +55,8 @@ func (v *renewVerb) Run(c *console) error {
 		select {
 		case <-time.After(renewalPoll):
 		case <-ctx.Done():
-			return &hinted{fmt.Errorf("there is no new certificate yet: %w", ctx.Err()), "run `grapevine doctor` to see why; if the node was restarted meanwhile, run this command again"}
+			return &hinted{errors.New("there is no new certificate yet"), "run `grapevine doctor` to see why; " +
+				"if the node was restarted meanwhile, run this command again"}
 		}
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -172,7 +173,7 @@ type describeVerb struct {
 	Rule        []string `field:"rules" sep:"none" placeholder:"TEXT" help:"A rule; repeat the flag for each. Replaces all rules."`
 	Contact     *string  `placeholder:"ADDRESS" help:"How to reach the admins, usually an email address."`
 	ContactUser *string  `placeholder:"USER" help:"The account to contact, as an id or @name."`
-	Picture     *string  `placeholder:"FILE" help:"A picture to upload."`
+	Picture     *string  `field:"file" placeholder:"FILE" help:"A picture to upload."`
 
 	Terms         *string `placeholder:"FILE" help:"A text file with the terms of service."`
 	PrivacyPolicy *string `placeholder:"FILE" help:"A text file with the privacy policy."`
@@ -337,6 +338,9 @@ func (inviteVerb) Help() string {
 }
 
 func (v *inviteVerb) Run(c *console) error {
+	if v.Uses == 0 { // the API would take that for the default
+		return usage{errors.New("--uses must be at least 1")}
+	}
 	return v.do(c, func(as *client.Client) error {
 		i, err := as.Invite(c.ctx, social.NewInvite{MaxUses: v.Uses, ExpiresAt: new(time.Now().AddDate(0, 0, v.Days).Truncate(time.Second))})
 		if err != nil {

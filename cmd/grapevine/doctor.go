@@ -58,10 +58,10 @@ func (v *doctorVerb) Run(c *console) error {
 	}
 	for i := range r.Findings {
 		c.nameLostFiles(&r.Findings[i].Finding)
-		r.Findings[i].Do = c.adaptAdvice(r.Findings[i].Do, v.operator)
+		r.Findings[i].Do = c.adaptAdvice(r.Findings[i].Do)
 	}
 	for i := range r.Advice {
-		r.Advice[i].Do = c.adaptAdvice(r.Advice[i].Do, v.operator)
+		r.Advice[i].Do = c.adaptAdvice(r.Advice[i].Do)
 	}
 	if c.json {
 		err = c.encode(r)

@@ -56,7 +56,7 @@ func emojiRows(all ...social.Emoji) *rows {
 type setEmojiVerb struct {
 	staff     `embed:""`
 	Shortcode string  `arg:"" help:"Its name: letters, digits and underscores."`
-	Image     string  `placeholder:"FILE" help:"An image of up to 256 KiB, which may be animated. A new emoji needs one."`
+	Image     string  `field:"file" placeholder:"FILE" help:"An image of up to 256 KiB, which may be animated. A new emoji needs one."`
 	Category  *string `help:"The heading under which apps list it. Empty for none."`
 	Hidden    *bool   `help:"Leave it out of the pickers of apps; --hidden=false offers it again."`
 }

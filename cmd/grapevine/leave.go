@@ -86,15 +86,10 @@ func (v *leaveVerb) Run(c *console) error {
 		}
 		d.State = "gone"
 	}
-	if c.json {
-		return c.encode(d)
-	}
 	if v.NoWait {
-		fmt.Fprintf(c.out, "node %s is leaving; `grapevine status` shows its progress\n", c.nameOf(d.Node))
-	} else {
-		fmt.Fprintf(c.out, "node %s has left\n", c.nameOf(d.Node))
+		return c.say(d, "node "+c.nameOf(d.Node)+" is leaving; `grapevine status` shows its progress")
 	}
-	return nil
+	return c.say(d, "node "+c.nameOf(d.Node)+" has left")
 }
 
 // leaveWarnings says for whom a departure will wait, and whether it leaves fewer nodes than copies.
@@ -178,7 +173,7 @@ func (d *leaveWatcher) wait(ctx context.Context) error {
 		case <-poll.C:
 		case <-ctx.Done():
 			return &hinted{
-				fmt.Errorf("node %s has not left yet: %w", d.c.nameOf(d.node), context.Cause(ctx)),
+				fmt.Errorf("node %s has not left yet", d.c.nameOf(d.node)),
 				"it continues in the background; `grapevine status` shows its progress and what it is waiting for, and the same command with --cancel keeps the node",
 			}
 		}
@@ -215,7 +210,8 @@ func (d *leaveWatcher) check(ctx context.Context) (gone bool, err error) {
 	}
 	return false, &hinted{
 		fmt.Errorf("node %s has stopped, but is still %s in the ring", d.c.nameOf(d.node), state),
-		"start it again to finish leaving; if its disk is lost, use `grapevine forget " + d.c.nameOf(d.node) + " --secret-file FILE`",
+		"start it again to finish leaving; if its disk is lost, " +
+			"use `grapevine forget " + d.c.nameOf(d.node) + " --node URL --secret-file FILE` with another node",
 	}
 }
 
@@ -268,7 +264,7 @@ func (d *leaveWatcher) progress(h client.Health) string {
 func (d *leaveWatcher) blockers(h client.Health) (text string) {
 	for _, p := range h.Problems {
 		if strings.Contains(p.What, health.BlocksLeave) || p.What == health.OwnsLost {
-			text += "\n- " + d.names.In(p.What) + "\n  To do: " + d.c.adaptAdvice(d.names.Short(p.Do), operator{})
+			text += "\n- " + d.names.In(p.What) + "\n  To do: " + d.c.adaptAdvice(d.names.Short(p.Do))
 		}
 	}
 	return text
@@ -308,10 +304,13 @@ func (v *forgetVerb) Run(c *console) error {
 	if err != nil {
 		return c.withAdvice(err)
 	}
-	target := v.Member
+	target, address := v.Member, "URL"
 	for _, m := range members {
 		if v.Member == m.ID || v.Member == short(m.ID) || v.Member == m.Name {
 			target = nameAndID(m)
+			if m.HTTP != "" {
+				address = client.URL(m.HTTP)
+			}
 		}
 	}
 	if v.Revoke {
@@ -328,16 +327,14 @@ func (v *forgetVerb) Run(c *console) error {
 	case 404:
 		return &hinted{err, "`grapevine ring` lists the members; give a name, an id or a short id"}
 	case 409:
-		return &hinted{err, "remove a running node with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`; a node that has just stopped is marked dead within seconds"}
+		do := "remove a running node with `grapevine leave --node " + address + " --secret-file FILE`; " +
+			"a node that has just stopped is marked dead within seconds"
+		return &hinted{fmt.Errorf("node %s is alive", v.Member), do}
 	}
 	if err != nil {
 		return c.withAdvice(err)
 	}
-	if c.json {
-		return c.encode(d)
-	}
-	fmt.Fprintf(c.out, "node %s is removed; `grapevine status` shows when its copies are restored\n", c.nameOf(d.Node))
-	return nil
+	return c.say(d, "node "+c.nameOf(d.Node)+" is removed; `grapevine status` shows when its copies are restored")
 }
 
 // removal is a call that takes a node out of the ring.
@@ -379,12 +376,13 @@ func (v *forgetVerb) revoke(c *console, target string) error {
 	if err != nil {
 		return withSecretAdvice(c, err)
 	}
-	next := c.adaptAdvice("Take it out of DNS and load balancers. Unless the secret was changed without it, it can join under another identity: "+
-		"change the secret now, with `grapevine secret rotate --replace all --secret-file FILE`.", v.operator)
+	next := c.adaptAdvice("Take it out of DNS and load balancers. Unless the secret was changed without it, it can join under another identity: " +
+		"change the secret now, with `grapevine secret rotate --replace all --secret-file FILE`.")
 	if c.json {
 		fmt.Fprintln(c.err, next)
 		return c.encode(d)
 	}
-	fmt.Fprintf(c.out, "node %s is removed and barred; `grapevine status` shows when its copies are restored\n%s\n", c.nameOf(d.Node), next)
+	done := "node " + c.nameOf(d.Node) + " is removed and barred; `grapevine status` shows when its copies are restored"
+	fmt.Fprintf(c.out, "%s\n%s\n", c.adaptAdvice(done), next)
 	return nil
 }

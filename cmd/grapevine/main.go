@@ -108,6 +108,7 @@ type console struct {
 	answers      io.Reader         // input for prompts; nil without a terminal
 	names        map[string]string // node names by id; nil until first needed
 	command      *kong.Node        // the one that runs
+	operator     operator          // its flags for the secret, if it has any
 }
 
 // hinted is an error with advice on what to do about it.
@@ -120,8 +121,6 @@ func (h *hinted) Unwrap() error { return h.error }
 
 // usage is an error in how the command was called.
 type usage struct{ error }
-
-func (u usage) Unwrap() error { return u.error }
 
 // Substrings of the errors that net/http returns if only one side uses TLS.
 const (
@@ -177,10 +176,13 @@ func run(args []string, out, errs io.Writer, options ...client.Option) (code int
 	}
 	defer c.client.Close()
 	c.command = command
+	if verb, ok := command.Target.Addr().Interface().(interface{ flags() operator }); ok {
+		c.operator = verb.flags()
+	}
 	if err := useDataDir(c, parsed); err != nil {
 		return report(errs, command, err)
 	}
-	return report(errs, command, c.explainRefusal(parsed.Run(c)))
+	return report(errs, command, c.explainFailure(parsed.Run(c)))
 }
 
 // newConsole returns the console for the global flags.

@@ -21,6 +21,9 @@ type operator struct {
 	Data       string `group:"shared" placeholder:"DIR" help:"Data directory of a node on this machine. The command uses that node and its secret."`
 }
 
+// flags returns the operator's flags of a verb that embeds them.
+func (o operator) flags() operator { return o }
+
 // noSecret is the advice if the secret is not found.
 const noSecret = "pass the cluster secret with --secret-file FILE, or the data directory of a node with --data DIR"
 

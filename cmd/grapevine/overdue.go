@@ -113,11 +113,11 @@ func (v *settleOverdueVerb) Run(c *console, called *kong.Context) error {
 }
 
 // mentionOverdue says, after a restore, what work waits for the operator.
-func (c *console) mentionOverdue(api *client.Client, as operator) {
+func (c *console) mentionOverdue(api *client.Client) {
 	all, err := api.Overdue(c.ctx)
 	if err != nil {
 		fmt.Fprintf(c.out, "Work that came due before the restore may be on hold.\nTo do: %s\n",
-			c.adaptAdvice(finding.WorkOnHold.Kind().Advice, as))
+			c.adaptAdvice(finding.WorkOnHold.Kind().Advice))
 		return
 	}
 	var waiting []string
@@ -130,6 +130,6 @@ func (c *console) mentionOverdue(api *client.Client, as operator) {
 	}
 	if len(waiting) > 0 {
 		fmt.Fprintf(c.out, "Work that came due before the restore is on hold, because it may have been done or cancelled since the backup: %s.\nTo do: %s\n",
-			strings.Join(waiting, ", "), c.adaptAdvice(finding.WorkOnHold.Kind().Advice, as))
+			strings.Join(waiting, ", "), c.adaptAdvice(finding.WorkOnHold.Kind().Advice))
 	}
 }

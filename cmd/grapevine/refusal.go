@@ -13,34 +13,29 @@ import (
 	"grapevine/node/ops/health"
 )
 
-// explainRefusal rewords an error that a node answered with, which speaks in terms of the API. Fields become the
-// command's flags, node ids become names, and advised commands get this invocation's flags.
-func (c *console) explainRefusal(err error) error {
-	p, isRefusal := errors.AsType[*client.Problem](err)
-	if !isRefusal {
-		return err
+// explainFailure puts an error into the terms of this invocation. Advised commands get its flags. In a node's refusal,
+// which speaks in terms of the API, fields become the command's flags, and node ids become names.
+func (c *console) explainFailure(err error) error {
+	if err == nil {
+		return nil
 	}
-	var as operator
-	if verb, ok := c.command.Target.Addr().Interface().(interface{ flags() operator }); ok {
-		as = verb.flags()
+	if u, ok := errors.AsType[usage](err); ok {
+		return usage{c.explainFailure(u.error)}
 	}
-	var names health.Names
-	if strings.Contains(p.Detail, "node ") {
-		names = as.withOptionalToken(c).nodeNames()
+	message, names := err.Error(), health.Names{}
+	if p, isRefusal := errors.AsType[*client.Problem](err); isRefusal {
+		message = withFlagNames(message, p.Field, c.command)
+		if strings.Contains(p.Detail, "node") {
+			names = c.operator.withOptionalToken(c).nodeNames()
+		}
 	}
-	reword := func(text string) string { return c.adaptAdvice(names.Short(text), as) }
-	explained := errors.New(reword(withFlagNames(err.Error(), p.Field, c.command)))
-	if errors.As(err, new(usage)) {
-		return usage{explained}
-	}
+	reword := func(text string) string { return c.adaptAdvice(names.Short(text)) }
+	explained := reworded{err, reword(message)}
 	if h, ok := errors.AsType[*hinted](err); ok {
 		return &hinted{explained, reword(h.do)}
 	}
 	return explained
 }
-
-// flags returns the operator's flags of a verb that embeds them.
-func (o operator) flags() operator { return o }
 
 // nodeNames returns the names of the cluster's nodes, or none if the node does not tell them soon.
 func (c *console) nodeNames() health.Names {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"time"
 
 	"grapevine/node/client"
@@ -44,9 +45,9 @@ func (v *restoreVerb) restoreAccount(c *console, api *client.Client, file io.Rea
 		fmt.Fprintln(c.out, "Its logins, apps and keys are not restored. Posts and files that its owner deleted or edited after the backup are back as they were.")
 	}
 	for _, note := range done.Notes {
-		fmt.Fprintf(c.out, "Note: %s.\n", c.adaptAdvice(note, v.operator))
+		fmt.Fprintf(c.out, "Note: %s.\n", c.adaptAdvice(note))
 	}
-	c.mentionOverdue(api, v.operator)
+	c.mentionOverdue(api)
 	return nil
 }
 
@@ -61,6 +62,9 @@ func (v *restoreVerb) accountFailed(c *console, err error) error {
 		return &hinted{err, "specify the name that the account had then, or its ID; or use a backup from before its deletion"}
 	case isProblem && p.Status == http.StatusConflict && p.Field == "username":
 		return &hinted{err, "run it again with --username NEW_NAME"}
+	case isProblem && p.Status == http.StatusConflict && strings.Contains(p.Detail, "; "):
+		what, do, _ := strings.Cut(p.Detail, "; ")
+		return &hinted{reworded{err, what}, do}
 	case isProblem && p.Status == http.StatusNotFound:
 		return &hinted{errors.New("the node cannot restore single accounts"), "upgrade all nodes first"}
 	case isProblem && p.Status < 500:

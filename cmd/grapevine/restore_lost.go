@@ -39,12 +39,12 @@ func (v *restoreVerb) restoreLost(c *console, api *client.Client, file io.ReadSe
 		const settings = "Warning: the community's settings, rules and keys are as they were at the backup too. " +
 			"Sign-up is now closed. Check them with `grapevine community show`, and then open it with " +
 			"`grapevine community set --sign-up invite --secret-file FILE`, or another mode."
-		fmt.Fprintln(c.err, c.adaptAdvice(settings, v.operator))
+		fmt.Fprintln(c.err, c.adaptAdvice(settings))
 	}
 	err = c.say(done, fmt.Sprintf("Restored %s of %s from %s. `grapevine status` shows when they are served.",
 		count(done.Rows, "row"), count(len(done.Partitions), "partition"), v.File))
 	if !c.json {
-		c.mentionOverdue(api, v.operator)
+		c.mentionOverdue(api)
 	}
 	return err
 }

@@ -227,8 +227,11 @@ func (v *rotateVerb) wait(c *console, pending string) (client.Secret, error) {
 		select { // after an error too, since the node may be restarting
 		case <-poll.C:
 		case <-ctx.Done():
+			if errors.Is(err, ctx.Err()) {
+				err = nil
+			}
 			return s, &hinted{
-				fmt.Errorf("the rotation has not finished yet: %w", cmp.Or(err, ctx.Err())),
+				errors.Join(errors.New("the rotation has not finished yet"), err),
 				"the nodes continue by themselves, and `grapevine status` says what they wait for; keep " + pending + ", and run this command again",
 			}
 		}

@@ -54,15 +54,15 @@ func (v *statusVerb) once(c *console, operates bool) error {
 		v.addDetails(c, &r)
 	}
 	for i := range r.Advice {
-		r.Advice[i].Do = c.adaptAdvice(r.Advice[i].Do, v.operator)
+		r.Advice[i].Do = c.adaptAdvice(r.Advice[i].Do)
 	}
-	r.doctor = c.adaptAdvice("`grapevine doctor --secret-file FILE`", v.operator)
+	r.doctor = c.adaptAdvice("`grapevine doctor --secret-file FILE`")
 	for i := range r.Problems {
 		c.nameLostFiles(&r.Problems[i])
-		r.Problems[i].Do = c.adaptAdvice(r.Problems[i].Do, v.operator)
+		r.Problems[i].Do = c.adaptAdvice(r.Problems[i].Do)
 	}
 	for i := range r.Notes {
-		r.Notes[i] = c.adaptAdvice(r.Notes[i], v.operator)
+		r.Notes[i] = c.adaptAdvice(r.Notes[i])
 	}
 	if c.json {
 		err = c.encode(r)

@@ -121,12 +121,12 @@ func (c *console) show(v any, r *rows) error {
 	return nil
 }
 
-// say prints v as JSON or the text, depending on --output.
+// say prints v as JSON or the text, depending on --output. Commands in the text get this invocation's flags.
 func (c *console) say(v any, text string) error {
 	if c.json {
 		return c.encode(v)
 	}
-	_, err := fmt.Fprintln(c.out, text)
+	_, err := fmt.Fprintln(c.out, c.adaptAdvice(text))
 	return err
 }
 

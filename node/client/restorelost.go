@@ -47,7 +47,7 @@ func (c *Client) RestoreLost(
 	}
 	step := func(name string, in LostRestore) (out RestoredLoss, err error) {
 		in.Step = name
-		err = patiently(ctx, func() (err error) {
+		err = c.patiently(ctx, func() (err error) {
 			out, err = c.RestoreLostStep(ctx, in)
 			return err
 		})
@@ -87,7 +87,7 @@ func (c *Client) RestoreLost(
 }
 
 func (c *Client) restoreContent(ctx context.Context, block archive.Block) error {
-	return patiently(ctx, func() error {
+	return c.patiently(ctx, func() error {
 		_, err := c.restore(ctx, block.Frame, true, apitypes.RestoreFiles)
 		return err
 	})

@@ -97,7 +97,7 @@ func (c *Client) RestoreAccount(ctx context.Context, file io.ReadSeeker, r Accou
 		return sum, err
 	}
 	send := func(in social.AccountRestore) error {
-		return patiently(ctx, func() error {
+		return c.patiently(ctx, func() error {
 			done, err := c.RestoreAccountStep(ctx, in)
 			if err == nil {
 				sum.Account, sum.Username, sum.Deleted = done.Account, done.Username, sum.Deleted || done.Deleted
@@ -167,7 +167,7 @@ func (c *Client) restoreContents(ctx context.Context, file io.ReadSeeker, wanted
 			return err
 		}
 		delete(wanted, name)
-		return patiently(ctx, func() error {
+		return c.patiently(ctx, func() error {
 			done, err := c.restore(ctx, block.Frame, true, apitypes.RestoreFiles)
 			healed += done.Restored
 			return err
@@ -209,12 +209,18 @@ const (
 	stepPause    = time.Second
 )
 
+// WithWaitNotice has RestoreAccount and RestoreLost call notice with each refusal after which they wait and try again.
+func WithWaitNotice(notice func(why error)) Option { return func(c *Client) { c.waitNotice = notice } }
+
 // patiently repeats a request while the cluster asks for that.
-func patiently(ctx context.Context, request func() error) error {
+func (c *Client) patiently(ctx context.Context, request func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := request()
 		if p, ok := errors.AsType[*Problem](err); !ok || p.RetryAfter == 0 || attempt == stepAttempts {
 			return err
+		}
+		if c.waitNotice != nil {
+			c.waitNotice(err)
 		}
 		select {
 		case <-time.After(stepPause):

@@ -28,7 +28,7 @@ const (
 )
 
 // errForbidden is returned for an address that must not be dialled.
-var errForbidden = errors.New("is not a public address, and the operator has not set webhook-allow-private")
+var errForbidden = errors.New("is not a public address, and the operator has not set --webhook-allow-private")
 
 // Poster sends requests by POST. It follows no redirects, uses no proxy, and ignores
 // everything in a reply but the status and Retry-After.

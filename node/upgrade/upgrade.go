@@ -144,7 +144,12 @@ func (t *Tracker) names(ids []string) (names []string) {
 	for _, id := range ids {
 		name := p2p.NodeID(id).Short()
 		if i := slices.IndexFunc(members, func(m p2p.Member) bool { return string(m.ID) == id && m.Name != "" }); i >= 0 {
-			name = fmt.Sprintf("%s (%s)", members[i].Name, name)
+			isNamesake := func(m p2p.Member) bool { return m.Name == members[i].Name && m.ID != members[i].ID }
+			if slices.ContainsFunc(members, isNamesake) {
+				name = members[i].Name + "-" + name // as in the list of members
+			} else {
+				name = members[i].Name
+			}
 		}
 		names = append(names, name)
 	}

@@ -27,6 +27,11 @@ func NamesOf(members []apitypes.Member) Names {
 			n.addresses[id] = n.names[id] + " (" + m.Gossip + ")"
 		}
 		ids = append(ids, regexp.QuoteMeta(id))
+		for _, longer := range []string{m.ID, m.Name} { // these can end with the short id, and stay as they are
+			if longer != id && strings.HasSuffix(longer, id) {
+				n.names[longer], ids = longer, append(ids, regexp.QuoteMeta(longer))
+			}
+		}
 	}
 	if len(ids) > 0 {
 		n.ids = regexp.MustCompile("`[^`]*`|" + strings.Join(ids, "|"))

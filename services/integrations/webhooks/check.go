@@ -66,7 +66,7 @@ func checkHost(field, host string, permitted func(netip.Addr) bool) error {
 		host = "127.0.0.1"
 	}
 	if addr, err := netip.ParseAddr(host); err == nil && !permitted(addr) {
-		return social.InvalidField(field, "must point to a public host, unless the operator sets webhook-allow-private")
+		return social.InvalidField(field, "must point to a public host, unless the operator sets --webhook-allow-private")
 	}
 	return nil
 }

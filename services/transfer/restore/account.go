@@ -139,7 +139,8 @@ func (s *Service) begin(ctx context.Context, in social.AccountRestore, rows []pl
 	case schema.IsGone(now.credential), now.departed.Exists() && s.Now().Sub(now.departed.Time().Time()) < cleanUpTime:
 		return 0, errCleaning
 	case now.departed.Exists() && !s.Store.Steady(): // a node that is cut off could repeat the clean-up
-		return 0, social.Errorf(social.Conflict, "a deleted account can be restored only while all nodes are up; start or forget those that grapevine status names")
+		return 0, social.Errorf(social.Conflict, "a deleted account can be restored only while all nodes are up; "+
+			"start or forget those that `grapevine status` names")
 	}
 	slot, _ := social.SlotOf(in.Account)
 	run := progress{Run: social.NewID(slot, s.Now()), Deleted: !now.user.Exists() || !now.credential.Exists()}
