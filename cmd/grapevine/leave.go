@@ -376,8 +376,9 @@ func (v *forgetVerb) revoke(c *console, target string) error {
 	if err != nil {
 		return withSecretAdvice(c, err)
 	}
-	next := c.adaptAdvice("Take it out of DNS and load balancers. Unless the secret was changed without it, it can join under another identity: " +
-		"change the secret now, with `grapevine secret rotate --replace all --secret-file FILE`.")
+	next := c.adaptAdvice("Take it out of DNS and load balancers. Unless the secret was changed without it, " +
+		"it can join under another identity: change the secret now, " +
+		"with `grapevine secret rotate --replace all --secret-file FILE`.")
 	if c.json {
 		fmt.Fprintln(c.err, next)
 		return c.encode(d)
