@@ -9,7 +9,7 @@ import (
 const secretPlaceholder = " --secret-file FILE"
 
 // asksNoNode matches the advised commands that select no cluster.
-var asksNoNode = regexp.MustCompile("^`grapevine (node|context|config example)[ `]| --help`$")
+var asksNoNode = regexp.MustCompile(`^\x60grapevine (node|context|config example)[ \x60]| --help\x60$`)
 
 // adaptAdvice adapts the commands in advice to this invocation. They get the flags that select the
 // same cluster and the flag that supplied the secret, or no secret flag if the context or the

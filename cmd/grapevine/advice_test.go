@@ -148,5 +148,9 @@ func TestAdviceKeepsClusterAndSecretFlags(t *testing.T) {
 		if got := asked.adaptAdvice(do); got != c.want {
 			t.Errorf("%s was named: %s", name, got)
 		}
+		const local = "`grapevine node --data DIR`, `grapevine context add x` or `grapevine ring --help`"
+		if got := asked.adaptAdvice(local); got != local {
+			t.Errorf("%s was named, for commands that ask no node: %s", name, got)
+		}
 	}
 }
