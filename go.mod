@@ -17,12 +17,12 @@ require (
 	github.com/alecthomas/kong v1.17.0 // command-line parsing, help and environment variables
 	github.com/altcha-org/altcha-lib-go v1.0.0 // the proof of work for sign-ups
 	github.com/anishathalye/porcupine v1.3.1 // tests: checks histories of transactions for linearizability
-	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.7 // the S3 types in versitygw's interfaces
+	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.10 // the S3 types in versitygw's interfaces
 	github.com/bbrks/go-blurhash v1.2.0 // placeholders shown while an image loads
 	github.com/blevesearch/bleve/v2 v2.6.4 // tests: the baseline for search ranking
 	github.com/blevesearch/snowballstem v0.9.0 // stemming for search
-	github.com/chromedp/cdproto v0.162.8 // tests: the types of Chromium's DevTools protocol
-	github.com/chromedp/chromedp v0.25.0 // tests: drives Chromium
+	github.com/chromedp/cdproto v0.162.10 // tests: the types of Chromium's DevTools protocol
+	github.com/chromedp/chromedp v0.25.2 // tests: drives Chromium
 	github.com/clipperhouse/uax29/v2 v2.7.1 // counts characters as readers see them
 	github.com/coder/websocket v1.8.17 // WebSocket streams
 	github.com/coreos/go-oidc/v3 v3.22.0 // single sign-on: discovery, and checking ID tokens
@@ -35,7 +35,7 @@ require (
 	github.com/gabriel-vasile/mimetype v1.4.17 // detects the type of an upload from its content
 	github.com/gen2brain/avif v0.4.4 // decodes AVIF without cgo
 	github.com/gen2brain/heic v0.4.5 // decodes HEIC without cgo; embeds libheif and libde265, which are under the LGPL
-	github.com/go-webauthn/webauthn v0.18.2 // passkeys and security keys
+	github.com/go-webauthn/webauthn v0.19.0 // passkeys and security keys
 	github.com/gofiber/fiber/v3 v3.7.0 // the HTTP framework that versitygw requires
 	github.com/golang-jwt/jwt/v5 v5.5.0 // VAPID signatures for Web Push
 	github.com/gomodule/redigo v1.9.3 // Redis client, for comparative benchmarks
@@ -59,7 +59,7 @@ require (
 	github.com/multiformats/go-multistream v0.6.1 // libp2p's error for an unsupported protocol
 	github.com/netresearch/go-cron v0.19.0 // the times that cron expressions name
 	github.com/oklog/ulid/v2 v2.1.2 // IDs that sort by time
-	github.com/parquet-go/parquet-go v0.34.2 // Parquet exports
+	github.com/parquet-go/parquet-go v0.34.3 // Parquet exports
 	github.com/pbnjay/memory v0.0.0-20210728143218-7b4eea64cf58 // the machine's memory, which sizes the caches
 	github.com/piprate/json-gold v0.9.1 // canonical JSON-LD, for the signatures that relays need
 	github.com/pquerna/otp v1.5.0 // TOTP codes and their QR codes
@@ -113,24 +113,24 @@ require (
 	github.com/Microsoft/go-winio v0.6.4 // indirect
 	github.com/andybalholm/brotli v1.3.0 // indirect
 	github.com/apache/arrow-go/v18 v18.9.0 // indirect
-	github.com/aws/aws-sdk-go-v2 v1.51.6 // indirect
-	github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream v1.8.5 // indirect
+	github.com/aws/aws-sdk-go-v2 v1.52.2 // indirect
+	github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream v1.8.7 // indirect
 	github.com/aws/aws-sdk-go-v2/config v1.33.23 // indirect
 	github.com/aws/aws-sdk-go-v2/credentials v1.21.5 // indirect
 	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.20.11 // indirect
 	github.com/aws/aws-sdk-go-v2/feature/s3/transfermanager v0.5.14 // indirect
-	github.com/aws/aws-sdk-go-v2/internal/configsources v1.5.24 // indirect
-	github.com/aws/aws-sdk-go-v2/internal/endpoints/v2 v2.8.24 // indirect
-	github.com/aws/aws-sdk-go-v2/internal/v4a v1.5.24 // indirect
-	github.com/aws/aws-sdk-go-v2/service/internal/accept-encoding v1.13.35 // indirect
-	github.com/aws/aws-sdk-go-v2/service/internal/checksum v1.11.25 // indirect
-	github.com/aws/aws-sdk-go-v2/service/internal/presigned-url v1.14.24 // indirect
-	github.com/aws/aws-sdk-go-v2/service/internal/s3shared v1.21.6 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/configsources v1.5.27 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/endpoints/v2 v2.8.27 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/v4a v1.5.27 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/accept-encoding v1.13.37 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/checksum v1.11.28 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/presigned-url v1.14.27 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/s3shared v1.21.9 // indirect
 	github.com/aws/aws-sdk-go-v2/service/signin v1.14.2 // indirect
 	github.com/aws/aws-sdk-go-v2/service/sso v1.39.7 // indirect
 	github.com/aws/aws-sdk-go-v2/service/ssooidc v1.44.7 // indirect
 	github.com/aws/aws-sdk-go-v2/service/sts v1.53.2 // indirect
-	github.com/aws/smithy-go v1.34.0 // indirect
+	github.com/aws/smithy-go v1.35.1 // indirect
 	github.com/aymerick/douceur v0.2.0 // indirect
 	github.com/benbjohnson/clock v1.3.5 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
@@ -167,8 +167,8 @@ require (
 	github.com/go-ldap/ldap/v3 v3.4.15 // indirect
 	github.com/go-logr/logr v1.4.4 // indirect
 	github.com/go-logr/stdr v1.2.2 // indirect
-	github.com/go-viper/mapstructure/v2 v2.5.0 // indirect
-	github.com/go-webauthn/x v0.3.1 // indirect
+	github.com/go-viper/mapstructure/v2 v2.6.0 // indirect
+	github.com/go-webauthn/x v0.5.0 // indirect
 	github.com/goccy/go-json v0.12.0 // indirect
 	github.com/gofiber/schema v1.10.2 // indirect
 	github.com/gofiber/utils/v2 v2.6.5 // indirect
