@@ -11,18 +11,10 @@ import (
 // ErrMalformed is returned for bytes that are not an encoded row.
 var ErrMalformed = errors.New("crdt: malformed row")
 
-// withCells is a flag for rows that have cells, which are encoded last. It is added to the number
-// of births at the start of the row's encoding. No message can hold that many births.
-const withCells = 1 << 20
-
 // Append appends the encoding of r. Equal rows have equal encodings: replicas compare
 // their state byte by byte.
 func (r Row) Append(b []byte) []byte {
-	births := uint64(len(r.Births))
-	if len(r.Cells) > 0 {
-		births += withCells
-	}
-	b = binary.AppendUvarint(b, births)
+	b = binary.AppendUvarint(b, uint64(len(r.Births)))
 	for _, birth := range r.Births {
 		b = causal.AppendDot(b, birth.Dot)
 		b = binary.BigEndian.AppendUint64(b, uint64(birth.Time))
@@ -40,20 +32,6 @@ func (r Row) Append(b []byte) []byte {
 	for _, d := range r.Removed {
 		b = causal.AppendDot(b, d)
 	}
-	if len(r.Cells) > 0 {
-		b = appendCells(b, r.Cells)
-	}
-	return b
-}
-
-func appendCells(b []byte, cells []Cell) []byte {
-	b = binary.AppendUvarint(b, uint64(len(cells)))
-	for _, c := range cells {
-		b = append(b, c.ID)
-		b = causal.AppendDot(b, c.Birth)
-		b = causal.AppendDot(b, causal.Dot{Replica: c.Replica, Seq: c.Seq})
-		b = binary.AppendVarint(b, c.Value)
-	}
 	return b
 }
 
@@ -63,7 +41,7 @@ func EncodedExists(b []byte) (bool, error) {
 	if n <= 0 {
 		return false, ErrMalformed
 	}
-	return births != 0 && births != withCells, nil
+	return births != 0, nil
 }
 
 // ConsumeRow reads a row from the front of b and returns the rest. The row's
@@ -71,8 +49,7 @@ func EncodedExists(b []byte) (bool, error) {
 func ConsumeRow(b []byte) (Row, []byte, error) {
 	d := decoder{rest: b}
 	var r Row
-	births := d.uvarint()
-	for n := d.bounded(births &^ withCells); n > 0 && !d.failed; n-- {
+	for n := d.count(); n > 0 && !d.failed; n-- {
 		r.Births = append(r.Births, Birth{Dot: d.dot(), Time: d.time(), Value: d.bytes()})
 	}
 	for n := d.count(); n > 0 && !d.failed; n-- {
@@ -81,11 +58,7 @@ func ConsumeRow(b []byte) (Row, []byte, error) {
 	for n := d.count(); n > 0 && !d.failed; n-- {
 		r.Removed = append(r.Removed, d.dot())
 	}
-	hasCells := births&withCells != 0
-	if hasCells {
-		r.Cells = d.cells()
-	}
-	if d.failed || hasCells && len(r.Cells) == 0 || !r.ordered() {
+	if d.failed || !r.ordered() {
 		return Row{}, nil, ErrMalformed
 	}
 	return r, d.rest, nil
@@ -96,7 +69,6 @@ func ConsumeRow(b []byte) (Row, []byte, error) {
 func (r Row) ordered() bool {
 	return ascends(r.Births, func(a, b Birth) int { return a.Dot.Compare(b.Dot) }) &&
 		ascends(r.Fields, Field.compareSlot) &&
-		ascends(r.Cells, Cell.compareSlot) &&
 		ascends(r.Removed, causal.Dot.Compare)
 }
 
@@ -132,22 +104,10 @@ func (d *decoder) uvarint() uint64 {
 	return v
 }
 
-func (d *decoder) varint() int64 {
-	v, n := binary.Varint(d.rest)
-	if n <= 0 {
-		d.fail()
-		return 0
-	}
-	d.rest = d.rest[n:]
-	return v
-}
-
-// count reads a number of elements.
-func (d *decoder) count() uint64 { return d.bounded(d.uvarint()) }
-
-// bounded returns n, a number of elements, or fails if the rest of the input is too short
+// count reads a number of elements, or fails if the rest of the input is too short
 // for them: each element takes at least one byte.
-func (d *decoder) bounded(n uint64) uint64 {
+func (d *decoder) count() uint64 {
+	n := d.uvarint()
 	if n > uint64(len(d.rest)) {
 		d.fail()
 		return 0
@@ -183,17 +143,6 @@ func (d *decoder) dot() causal.Dot {
 	}
 	d.rest = rest
 	return dot
-}
-
-func (d *decoder) cells() []Cell {
-	var cells []Cell
-	for n := d.count(); n > 0 && !d.failed; n-- {
-		c := Cell{ID: d.byte(), Birth: d.dot()}
-		last := d.dot()
-		c.Replica, c.Seq, c.Value = last.Replica, last.Seq, d.varint()
-		cells = append(cells, c)
-	}
-	return cells
 }
 
 func (d *decoder) bytes() []byte {

@@ -31,16 +31,14 @@ func TestConsumeRowRejectsUnsortedInput(t *testing.T) {
 	births := crdt.Row{Births: []crdt.Birth{{Dot: dot(2, 1)}, {Dot: dot(1, 1)}}}
 	twice := crdt.Row{Births: []crdt.Birth{{Dot: dot(1, 1)}, {Dot: dot(1, 1)}}}
 	fields := crdt.Row{Fields: []crdt.Field{{ID: 2, Birth: dot(1, 1)}, {ID: 1, Birth: dot(1, 1)}}}
-	cells := crdt.Row{Cells: []crdt.Cell{{Replica: 2, Seq: 1}, {Replica: 1, Seq: 1}}}
-	share := crdt.Row{Cells: []crdt.Cell{{Replica: 1, Seq: 1}, {Replica: 1, Seq: 2}}}
-	for _, r := range []crdt.Row{births, twice, fields, cells, share} {
+	for _, r := range []crdt.Row{births, twice, fields} {
 		if _, _, err := crdt.ConsumeRow(r.Append(nil)); !errors.Is(err, crdt.ErrMalformed) {
 			t.Errorf("%s: got %v, want ErrMalformed", show(r), err)
 		}
 	}
 }
 
-func TestEncodingWithoutCellsIsUnchanged(t *testing.T) {
+func TestEncodingIsUnchanged(t *testing.T) {
 	t.Parallel()
 	old := crdt.Row{
 		Births:  []crdt.Birth{{Dot: dot(1, 1), Time: early, Value: []byte("v")}},
@@ -50,13 +48,6 @@ func TestEncodingWithoutCellsIsUnchanged(t *testing.T) {
 		"\x00" + "\x01" + "\x00\x00\x00\x00\x00\x00\x00\x02\x03")
 	if got := old.Append(nil); !bytes.Equal(got, want) {
 		t.Errorf("got  %x\nwant %x", got, want)
-	}
-}
-
-func TestConsumeRowRejectsCellFlagWithoutCells(t *testing.T) {
-	t.Parallel()
-	if r, _, err := crdt.ConsumeRow([]byte{0x80, 0x80, 0x40, 0, 0, 0}); !errors.Is(err, crdt.ErrMalformed) {
-		t.Errorf("got %s, %v", show(r), err)
 	}
 }
 
@@ -84,7 +75,7 @@ func FuzzConsumeRow(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if n := len(r.Births) + len(r.Fields) + len(r.Cells) + len(r.Removed); n > len(b) {
+		if n := len(r.Births) + len(r.Fields) + len(r.Removed); n > len(b) {
 			t.Fatalf("%d bytes give %d elements", len(b), n)
 		}
 		encoded := r.Append(nil)

@@ -11,7 +11,8 @@ import (
 // causal.Nothing, because its Removed lists all that it has seen. The result's Removed
 // omits the dots in mine, which no longer need it.
 func Merge(local Row, mine causal.Context, remote Row, theirs causal.Context) Row {
-	if local.IsZero() && len(remote.Births) == 1 && len(remote.Fields)+len(remote.Cells)+len(remote.Removed) == 0 && !mine.Contains(remote.Births[0].Dot) {
+	isOnlyBirth := len(remote.Births) == 1 && len(remote.Fields) == 0 && len(remote.Removed) == 0
+	if isOnlyBirth && local.IsZero() && !mine.Contains(remote.Births[0].Dot) {
 		return remote // a new row, the common case
 	}
 	knowsLocal := func(d causal.Dot) bool { return mine.Contains(d) || local.hasRemoved(d) }
@@ -28,8 +29,7 @@ func Merge(local Row, mine causal.Context, remote Row, theirs causal.Context) Ro
 	lives := func(birth causal.Dot) bool {
 		return out.hasBirth(birth) || (!knowsLocal(birth) && !knowsRemote(birth))
 	}
-	out.Fields = mergeRegisters(local.Fields, remote.Fields, lives)
-	out.Cells = mergeRegisters(local.Cells, remote.Cells, lives)
+	out.Fields = mergeFields(local.Fields, remote.Fields, lives)
 	union(local.Removed, remote.Removed, causal.Dot.Compare,
 		func(d causal.Dot, _, _ bool) {
 			if !mine.Contains(d) {
@@ -52,21 +52,14 @@ func (r Row) Settle(ctx causal.Context) Row {
 	return r
 }
 
-// register is a last-writer-wins value under a birth. A row holds one per slot.
-type register[T any] interface {
-	compareSlot(T) int
-	under() causal.Dot
-	wins(T) bool
-}
-
-// mergeRegisters returns the winner of each slot whose birth still exists.
-func mergeRegisters[T register[T]](a, b []T, lives func(birth causal.Dot) bool) []T {
-	var out []T
-	union(a, b, T.compareSlot, func(v T, inA, inB bool) {
+// mergeFields returns the winner of each slot whose birth still exists.
+func mergeFields(a, b []Field, lives func(birth causal.Dot) bool) []Field {
+	var out []Field
+	union(a, b, Field.compareSlot, func(v Field, inA, inB bool) {
 		if inA && inB {
 			v = winner(a, b, v)
 		}
-		if lives(v.under()) {
+		if lives(v.Birth) {
 			out = append(out, v)
 		}
 	})
@@ -74,7 +67,7 @@ func mergeRegisters[T register[T]](a, b []T, lives func(birth causal.Dot) bool) 
 }
 
 // winner returns the later of the two values that a and b have in v's slot.
-func winner[T register[T]](a, b []T, v T) T {
+func winner(a, b []Field, v Field) Field {
 	i, _ := search(a, v)
 	j, _ := search(b, v)
 	if a[i].wins(b[j]) {
@@ -83,9 +76,9 @@ func winner[T register[T]](a, b []T, v T) T {
 	return b[j]
 }
 
-// search returns the index of v's slot and whether rs has it.
-func search[T register[T]](rs []T, v T) (int, bool) {
-	return slices.BinarySearchFunc(rs, v, T.compareSlot)
+// search returns the index of v's slot and whether fields has it.
+func search(fields []Field, v Field) (int, bool) {
+	return slices.BinarySearchFunc(fields, v, Field.compareSlot)
 }
 
 // union visits the elements of two ascending slices in order, each once, and passes visit which of

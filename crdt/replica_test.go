@@ -200,10 +200,6 @@ func show(r crdt.Row) string {
 	for _, f := range r.Fields {
 		s += fmt.Sprintf(" %d@%d:%d=%d:%d", f.ID, f.Birth.Replica, f.Birth.Seq, f.Dot.Replica, f.Dot.Seq)
 	}
-	s += ", cells"
-	for _, c := range r.Cells {
-		s += fmt.Sprintf(" %d@%d:%d=%d:%d(%+d)", c.ID, c.Birth.Replica, c.Birth.Seq, c.Replica, c.Seq, c.Value)
-	}
 	s += ", removed"
 	for _, d := range r.Removed {
 		s += fmt.Sprintf(" %d:%d", d.Replica, d.Seq)

@@ -6,8 +6,7 @@
 // its births does. A Put or a Remove ends the births that it had seen, so a concurrent Put survives
 // a Remove (add wins: the observed-remove set of Shapiro et al. 2011). A field belongs to the birth
 // under which it was written and ends with it, so a Remove wins over a concurrent Update. Within a
-// birth, a field is a last-writer-wins register. Counters written by earlier builds are kept in a
-// row's cells.
+// birth, a field is a last-writer-wins register.
 //
 // A removal leaves no tombstone. Following Almeida et al. (2014) and DottedDB (2017), a birth that
 // one side lacks was removed there if that side's causal context contains the birth's dot, and has
@@ -55,8 +54,6 @@ func (f Field) compareSlot(o Field) int {
 	return f.Birth.Compare(o.Birth)
 }
 
-func (f Field) under() causal.Dot { return f.Birth }
-
 // wins reports whether f was written later than o.
 func (f Field) wins(o Field) bool {
 	if f.Time != o.Time {
@@ -72,7 +69,6 @@ func (f Field) wins(o Field) bool {
 type Row struct {
 	Births  []Birth      // ascending by dot
 	Fields  []Field      // ascending by ID, then birth
-	Cells   []Cell       // ascending by ID, then birth, then replica
 	Removed []causal.Dot // ascending
 }
 
@@ -81,7 +77,7 @@ func (r Row) Exists() bool { return len(r.Births) > 0 }
 
 // IsZero reports whether the row is empty and need not be stored.
 func (r Row) IsZero() bool {
-	return len(r.Births) == 0 && len(r.Fields) == 0 && len(r.Cells) == 0 && len(r.Removed) == 0
+	return len(r.Births) == 0 && len(r.Fields) == 0 && len(r.Removed) == 0
 }
 
 // First returns the earliest birth. If several nodes claimed a unique name, this is the

@@ -109,7 +109,6 @@ const (
 	Update
 	// Remove ends all births of the row that the coordinator sees.
 	Remove
-	// The next Op must be 5: earlier builds use 4 for adding to a counter.
 )
 
 // Condition is checked by the coordinator against its own state, atomically with the

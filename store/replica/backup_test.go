@@ -43,7 +43,7 @@ func (c *cluster) backup(ctx context.Context) (rows []store.Entry) {
 }
 
 // content returns the part of a row that does not depend on where it was created: its
-// births in order, each with its fields and sums.
+// births in order, each with its fields.
 func content(r crdt.Row) string {
 	births := slices.Clone(r.Births)
 	slices.SortFunc(births, func(a, b crdt.Birth) int { return int(int64(a.Time) - int64(b.Time)) })
@@ -51,13 +51,7 @@ func content(r crdt.Row) string {
 	for _, b := range births {
 		alone := crdt.Row{Births: []crdt.Birth{b}, Fields: r.Fields}
 		f, _ := alone.Field(1)
-		var sum int64
-		for _, c := range r.Cells {
-			if c.Birth == b.Dot {
-				sum += c.Value
-			}
-		}
-		out += fmt.Sprintf("%d %q, field %d %q, sum %d; ", b.Time, b.Value, f.Time, f.Value, sum)
+		out += fmt.Sprintf("%d %q, field %d %q; ", b.Time, b.Value, f.Time, f.Value)
 	}
 	return out
 }
@@ -95,13 +89,6 @@ func TestBackupRestoresIntoDifferentTopology(t *testing.T) {
 		writeMixedRows(c)
 		rows = c.backup(ctx)
 	})
-	for i := range rows { // as if two replicas of an earlier build had counted in each
-		for _, b := range rows[i].Row.Births {
-			rows[i].Row.Cells = append(rows[i].Row.Cells,
-				crdt.Cell{ID: 2, Birth: b.Dot, Replica: 1, Seq: 7, Value: int64(i)},
-				crdt.Cell{ID: 2, Birth: b.Dot, Replica: 2, Seq: 8, Value: 1000})
-		}
-	}
 	for _, e := range rows {
 		want[e.Key] = content(e.Row)
 	}

@@ -245,9 +245,6 @@ func (eb *engineBatch) mergeInto(r *staged, mine causal.Context, remote crdt.Row
 	eb.staged += valueBytes(remote) + 3*len(r.key.Sort) + 192
 }
 
-// cellBytes is the approximate size of an encoded counter cell.
-const cellBytes = 32
-
 func valueBytes(r crdt.Row) int {
 	n := 0
 	for _, b := range r.Births {
@@ -256,7 +253,7 @@ func valueBytes(r crdt.Row) int {
 	for _, f := range r.Fields {
 		n += len(f.Value)
 	}
-	return n + cellBytes*len(r.Cells)
+	return n
 }
 
 // coordinate checks a client's write, assigns it a dot, and applies it. If the write

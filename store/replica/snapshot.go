@@ -328,9 +328,6 @@ func (sn *snapshotProgress) withEnded(k store.Key, local, remote crdt.Row) crdt.
 	for _, f := range remote.Fields {
 		note(f.Birth)
 	}
-	for _, c := range remote.Cells {
-		note(c.Birth)
-	}
 	if len(ended) > 0 {
 		ended = append(ended, local.Removed...)
 		slices.SortFunc(ended, causal.Dot.Compare)

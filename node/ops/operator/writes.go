@@ -75,7 +75,7 @@ func (m mergedRow) explain(key []byte) apitypes.ExplainedRow {
 	if m.key.Family == schema.FamilyCredential {
 		key = nil
 	}
-	births, fields, cells := map[causal.Dot]crdt.Birth{}, map[causal.Dot]map[uint8]crdt.Field{}, map[causal.Dot]crdt.Cell{}
+	births, fields := map[causal.Dot]crdt.Birth{}, map[causal.Dot]map[uint8]crdt.Field{}
 	for _, h := range m.copies {
 		row := h.rows[m.at]
 		for _, b := range row.Births {
@@ -87,9 +87,6 @@ func (m mergedRow) explain(key []byte) apitypes.ExplainedRow {
 			}
 			fields[f.Dot][f.ID] = f
 		}
-		for _, c := range row.Cells {
-			cells[causal.Dot{Replica: c.Replica, Seq: c.Seq}] = c
-		}
 	}
 	for _, b := range births {
 		out.Writes = append(out.Writes, m.birth(b, key))
@@ -99,16 +96,13 @@ func (m mergedRow) explain(key []byte) apitypes.ExplainedRow {
 			out.Writes = append(out.Writes, m.field(f, key))
 		}
 	}
-	for dot, c := range cells {
-		out.Writes = append(out.Writes, m.cell(dot, c))
-	}
 	slices.SortFunc(out.Writes, func(a, b apitypes.ExplainedWrite) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.What, b.What), cmp.Compare(a.Dot, b.Dot))
 	})
 	return out
 }
 
-// write describes a birth, a field or a cell, with the nodes that have it.
+// write describes a birth or a field, with the nodes that have it.
 func (m mergedRow) write(what string, dot causal.Dot, at hlc.Timestamp, value, key []byte, shows func(crdt.Row) bool) apitypes.ExplainedWrite {
 	w := apitypes.ExplainedWrite{
 		What: what, Dot: dot.String(), Time: at.Time(), Bytes: len(value), Digest: digestOf(value, key),
@@ -174,20 +168,6 @@ func (m mergedRow) field(f crdt.Field, key []byte) apitypes.ExplainedWrite {
 		w.Outcome, w.Why = "loses", "another was written later, by time and then dot"
 	default:
 		w.Outcome, w.Why = "removed", "its row was removed, or has not arrived yet"
-	}
-	return w
-}
-
-func (m mergedRow) cell(dot causal.Dot, c crdt.Cell) apitypes.ExplainedWrite {
-	is := func(o crdt.Cell) bool {
-		return o.ID == c.ID && o.Birth == c.Birth && o.Replica == c.Replica && o.Seq == c.Seq
-	}
-	w := m.write(fmt.Sprintf("counter %d: one replica's share, %d", c.ID, c.Value), dot, 0, nil, nil, func(r crdt.Row) bool {
-		return slices.ContainsFunc(r.Cells, is)
-	})
-	w.Outcome, w.Why = "wins", "the latest of its replica; shares are added up"
-	if !slices.ContainsFunc(m.row.Cells, is) {
-		w.Outcome, w.Why = "loses", "a later one of its replica contains it, or the row is removed"
 	}
 	return w
 }

@@ -53,7 +53,7 @@ func needsBirth(stored, saved crdt.Row, birth int) bool {
 }
 
 // recreateBirth returns the change that creates a birth of a backup's row again under a new dot,
-// with its fields and counters.
+// with its fields.
 func recreateBirth(saved crdt.Row, birth int, dot causal.Dot) crdt.Row {
 	old := saved.Births[birth]
 	change := crdt.Row{Births: []crdt.Birth{{Dot: dot, Time: old.Time, Value: old.Value}}}
@@ -62,6 +62,5 @@ func recreateBirth(saved crdt.Row, birth int, dot causal.Dot) crdt.Row {
 			change.Fields = append(change.Fields, crdt.Field{ID: f.ID, Birth: dot, Dot: dot, Time: f.Time, Value: f.Value})
 		}
 	}
-	change.Cells = sumCells(saved.Cells, old.Dot, dot)
 	return change
 }

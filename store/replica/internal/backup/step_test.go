@@ -1,14 +1,13 @@
 package backup
 
 import (
-	"slices"
 	"testing"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 )
 
-func TestRestoredBirthKeepsTimeFieldsAndCounterSum(t *testing.T) {
+func TestRestoredBirthKeepsTimeAndFields(t *testing.T) {
 	t.Parallel()
 	a, b := causal.Dot{Replica: 1, Seq: 5}, causal.Dot{Replica: 2, Seq: 9}
 	saved := crdt.Row{
@@ -16,10 +15,6 @@ func TestRestoredBirthKeepsTimeFieldsAndCounterSum(t *testing.T) {
 		Fields: []crdt.Field{
 			{ID: 1, Birth: a, Dot: causal.Dot{Replica: 3, Seq: 1}, Time: 70, Value: []byte("a1")},
 			{ID: 1, Birth: b, Dot: causal.Dot{Replica: 3, Seq: 2}, Time: 80, Value: []byte("b1")},
-		},
-		Cells: []crdt.Cell{
-			{ID: 4, Birth: a, Replica: 1, Seq: 6, Value: 10}, {ID: 4, Birth: a, Replica: 2, Seq: 7, Value: -3},
-			{ID: 4, Birth: b, Replica: 2, Seq: 10, Value: 100},
 		},
 	}
 	var row crdt.Row
@@ -40,13 +35,6 @@ func TestRestoredBirthKeepsTimeFieldsAndCounterSum(t *testing.T) {
 	}
 	if f, _ := row.Field(1); string(f.Value) != "b1" || f.Time != 80 || len(row.Fields) != 2 {
 		t.Errorf("fields %v", row.Fields)
-	}
-	sums := []crdt.Cell{
-		{ID: 4, Birth: row.Births[0].Dot, Replica: 7, Seq: 1, Value: 7},
-		{ID: 4, Birth: row.Births[1].Dot, Replica: 7, Seq: 2, Value: 100},
-	}
-	if !slices.Equal(row.Cells, sums) {
-		t.Errorf("cells %v, want %v", row.Cells, sums)
 	}
 	for _, birth := range row.Births {
 		if birth.Dot.Replica != 7 {
