@@ -129,4 +129,10 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 }
 
 // key identifies the channel and its owner in cursors.
-func (c channel) key() uint64 { return xxh3.HashString(c.name + "\x00" + c.owner) }
+func (c channel) key() uint64 {
+	key := xxh3.HashString(c.name + "\x00" + c.owner)
+	if c.list.isHome() {
+		return key + 1 // as in the event IDs that clients hold
+	}
+	return key
+}

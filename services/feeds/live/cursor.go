@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/zeebo/xxh3"
 
@@ -27,13 +26,12 @@ const (
 // home and public, which have no vector, it is the posts sent.
 type mark struct {
 	seen *causal.Vector // nil when unknown
-	at   time.Time      // to the millisecond; for earlier releases, and otherwise zero
-	sent *sentSet       // replaces at
+	sent *sentSet       // nil in the other channels
 }
 
-// The kinds of data after the time of a mark.
+// The kinds of data after the time of a mark, which is zero unless it has a sentSet.
 const (
-	markTime byte = iota // nothing
+	markEmpty byte = iota
 	markSeen
 	markSentSet
 )
@@ -70,21 +68,13 @@ func (c cursor) encode(ranges int) []byte {
 }
 
 func (m mark) append(b []byte, ranges int) []byte {
-	ms := int64(0)
-	switch {
-	case m.sent != nil:
-		ms = m.sent.at
-	case !m.at.IsZero():
-		ms = m.at.UnixMilli()
+	if m.sent != nil {
+		return m.sent.append(append(binary.AppendVarint(b, m.sent.at), markSentSet), ranges*maxEntries/8)
 	}
-	b = binary.AppendVarint(b, ms)
-	switch {
-	case m.sent != nil:
-		return m.sent.append(append(b, markSentSet), ranges*maxEntries/8)
-	case m.seen != nil:
+	if b = binary.AppendVarint(b, 0); m.seen != nil {
 		return abridged(m.seen, ranges).Append(append(b, markSeen))
 	}
-	return append(b, markTime)
+	return append(b, markEmpty)
 }
 
 // abridged returns only the longest ranges of each replica. The first range holds nearly the whole
@@ -120,7 +110,7 @@ func parseCursor(id string) (cursor, error) {
 		return nil, ErrCursor
 	}
 	n, size := binary.Uvarint(b[1:])
-	if size <= 0 || n > MaxChannels+1 { // home can have two marks
+	if size <= 0 || n > MaxChannels {
 		return nil, ErrCursor
 	}
 	c := cursor{}
@@ -145,13 +135,14 @@ func (c cursor) consume(b []byte) ([]byte, error) {
 	if size <= 0 || ms < 0 || ms > maxMillis || len(b) <= 8+size {
 		return nil, ErrCursor
 	}
-	var m mark
-	if ms > 0 {
-		m.at = time.UnixMilli(ms)
+	kind := b[8+size]
+	if ms != 0 && kind != markSentSet {
+		return nil, ErrCursor
 	}
+	var m mark
 	rest, err := b[8+size+1:], error(nil)
-	switch b[8+size] {
-	case markTime:
+	switch kind {
+	case markEmpty:
 	case markSeen:
 		m.seen, rest, err = causal.ConsumeVector(rest)
 	case markSentSet:

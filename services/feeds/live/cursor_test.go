@@ -3,7 +3,6 @@ package live
 import (
 	"errors"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
@@ -31,9 +30,6 @@ func TestEventIDEncodesStreamPosition(t *testing.T) {
 			if rapid.Bool().Draw(t, "has a vector") {
 				m.seen = drawVector(t, 3, 1)
 			}
-			if ms := rapid.Int64Range(0, maxMillis).Draw(t, "time"); ms > 0 {
-				m.at = time.UnixMilli(ms)
-			}
 			c[key<<32] = m
 		}
 		got, err := parseCursor(c.String())
@@ -42,7 +38,8 @@ func TestEventIDEncodesStreamPosition(t *testing.T) {
 		}
 		for key, m := range c {
 			g := got[key]
-			if !g.at.Equal(m.at) || (g.seen == nil) != (m.seen == nil) || m.seen != nil && (!g.seen.Covers(m.seen) || !m.seen.Covers(g.seen)) {
+			isSame := g.seen != nil && m.seen != nil && g.seen.Covers(m.seen) && m.seen.Covers(g.seen)
+			if !isSame && (g.seen != nil || m.seen != nil) {
 				t.Errorf("%v comes back as %v", m, g)
 			}
 		}
@@ -54,7 +51,7 @@ func TestEventIDIsBoundedAndOmittedEntriesAreResent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := cursor{}
 		for key := range uint64(MaxChannels) {
-			c[key] = mark{seen: drawVector(t, 12, 12), at: time.UnixMilli(1)}
+			c[key] = mark{seen: drawVector(t, 12, 12)}
 		}
 		id := c.String()
 		if len(id) > MaxEventID {
@@ -74,7 +71,7 @@ func TestEventIDIsBoundedAndOmittedEntriesAreResent(t *testing.T) {
 
 func FuzzParseCursor(f *testing.F) {
 	f.Add("")
-	f.Add(cursor{1: {at: time.UnixMilli(5)}}.String())
+	f.Add(cursor{1: {sent: &sentSet{at: 5}}}.String())
 	f.Fuzz(func(t *testing.T, id string) {
 		c, err := parseCursor(id)
 		if err != nil {
@@ -93,7 +90,7 @@ func TestInvalidEventIDIsRejected(t *testing.T) {
 	t.Parallel()
 	v := causal.NewVector()
 	v.AddRange(7, causal.Range{First: 1, Last: 9})
-	id := cursor{1: {seen: v, at: time.UnixMilli(5)}}.String()
+	id := cursor{1: {seen: v}}.String()
 	for i := range id {
 		b := []byte(id)
 		if b[i]++; b[i] == 'z'+1 {

@@ -110,25 +110,18 @@ func (st *Stream) newestOfHome(ctx context.Context) ([]entry, error) {
 	return found, err
 }
 
-// beginHome sets the position of home: that of a mark, or the present if it is empty.
-func (st *Stream) beginHome(ctx context.Context, m mark) error {
+// beginHome sets the position of home: the posts that were sent, or the present if that is nil.
+func (st *Stream) beginHome(ctx context.Context, sent *sentSet) error {
 	found, err := st.newestOfHome(ctx)
 	if err != nil {
 		return err
 	}
-	sent := m.sent
 	if sent == nil {
-		isKnown, err := st.knownAt(ctx, m)
-		if err != nil {
-			return err
-		}
 		sent = &sentSet{at: st.s.cfg.Now().UnixMilli()}
 		for _, e := range found {
-			if isKnown(e.ID) {
-				sent.keep(e.ID)
-			}
+			sent.keep(e.ID)
 		}
-		if len(found) == maxEntries && isKnown(found[0].ID) {
+		if len(found) == maxEntries {
 			sent.from = social.TimeOf(found[0].ID).UnixMilli()
 		}
 	}

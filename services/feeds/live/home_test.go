@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/binary"
+	"errors"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -11,11 +12,9 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"grapevine/crdt/causal"
 	"grapevine/services/feeds/live"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 // postAt writes a post by ann that was made some time ago.
@@ -125,22 +124,27 @@ func TestHomeFollowsTheFollows(t *testing.T) {
 	})
 }
 
-func TestHomeResumesFromAnEventIDOfStoredTimelines(t *testing.T) {
+// homeEventID returns an event ID with one mark, from its key, its time and what follows that.
+func homeEventID(key uint64, rest []byte) string {
+	b := binary.BigEndian.AppendUint64([]byte{1, 1}, key)
+	b = append(binary.AppendVarint(b, time.Now().UnixMilli()), rest...)
+	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint32(b, uint32(xxh3.Hash(b))))
+}
+
+func TestTheEventIDsOfHomeKeepTheirForm(t *testing.T) {
 	inHome(t, func(w *world, expect func(int, string, func() []string) string) {
-		had := w.postAt(0)
-		w.put(schema.Home(bob.User, had))
-		_, seen, err := w.ScanUnseen(context.Background(), schema.Of(schema.FamilyHome, bob.User, "", true, 1), causal.NewVector())
-		if err != nil {
-			w.t.Fatal(err)
+		const sentSet, noPosts = 2, 0
+		nothingSent := append(binary.AppendVarint([]byte{sentSet}, time.Now().UnixMilli()), noPosts)
+		id := homeEventID(xxh3.HashString("home\x00"+bob.User)+1, nothingSent)
+		expect(0, id, exactly(w.postAt(0)))
+	})
+}
+
+func TestAnEventIDThatHasOnlyATimeForHomeIsRefused(t *testing.T) {
+	inHome(t, func(w *world, _ func(int, string, func() []string) string) {
+		id := homeEventID(xxh3.HashString("home\x00"+bob.User), []byte{0})
+		if _, err := w.nodes[0].Open(w.t.Context(), bob, []string{"home"}, id); !errors.Is(err, live.ErrCursor) {
+			w.t.Errorf("got %v; a stream that began at the present would skip posts without a gap", err)
 		}
-		b := binary.BigEndian.AppendUint64([]byte{1, 1}, xxh3.HashString("home\x00"+bob.User))
-		b = seen.Append(append(binary.AppendVarint(b, time.Now().UnixMilli()), 1))
-		old := base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint32(b, uint32(xxh3.Hash(b))))
-		late, missed := w.postAt(24*time.Hour), w.postAt(0)
-		w.put(schema.Home(bob.User, late))
-		time.Sleep(time.Hour)
-		expect(1, expect(0, old, exactly(late, missed)), exactly())
-		w.write(store.Mutation{Key: schema.Home(bob.User, had), Op: store.Remove}, store.Mutation{Key: schema.Home(bob.User, late), Op: store.Remove})
-		expect(0, old, exactly(had, missed)) // once the rows are gone
 	})
 }

@@ -73,7 +73,7 @@ func (st *Stream) suspect(m *missedChanges) (gaps []Event) {
 func (st *Stream) gapsBelow(from cursor) (gaps []Event) {
 	now := st.s.cfg.Now()
 	for _, ch := range st.channels {
-		sent := from.markOf(ch).sent
+		sent := from[ch.key()].sent
 		if sent == nil {
 			continue
 		}

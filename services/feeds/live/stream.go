@@ -198,7 +198,7 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 	}
 	var resumed []*tail
 	for i, c := range st.channels {
-		m := from.markOf(c)
+		m := from[c.key()]
 		t, resume := h.join(c.list, st.w, uint64(i), m.seen)
 		st.mains = append(st.mains, t)
 		if resume {
@@ -213,7 +213,7 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 			st.channels[i].sent = newSentSet(st.s.cfg.Now())
 		case c.list.isHome():
 			st.home = i
-			err = st.beginHome(ctx, m)
+			err = st.beginHome(ctx, m.sent)
 		}
 		if err != nil {
 			return err
@@ -280,7 +280,7 @@ func (st *Stream) cursor() string {
 		if ch := st.channels[i]; i != st.home {
 			c[ch.key()] = mark{seen: cmp.Or(ch.resumeFrom, t.seen), sent: ch.sent}
 		} else {
-			c[ch.setKey()] = mark{sent: ch.sent}
+			c[ch.key()] = mark{sent: ch.sent}
 		}
 	}
 	h.mu.Unlock()
