@@ -30,22 +30,13 @@ func cacheSizesOf(cfg config.Config) cacheSizes {
 	return cacheSizes{blocks: total / 4, rows: total * 3 / 8, values: total * 3 / 8}
 }
 
-// formerCaches have series that stay at zero, for dashboards that were written for earlier releases.
-var formerCaches = []string{"member_counts", "quote_counts", "author_pages", "encoded_pages", "home_pages", "merged_authors", "post_marks"}
-
 // openCache creates the cache that the services share.
 func (n *Node) openCache(metrics prometheus.Registerer) (err error) {
 	if n.cache, err = schema.NewCache(n.store, cacheSizesOf(n.cfg).values); err != nil {
 		return fmt.Errorf("cache: %w", err)
 	}
 	n.invalidators.add(n.cache.Invalidate)
-	return metrics.Register(cacheCollector(func() map[string]store.CacheStats {
-		all := n.cacheStats()
-		for _, name := range formerCaches {
-			all[name] = store.CacheStats{}
-		}
-		return all
-	}))
+	return metrics.Register(cacheCollector(n.cacheStats))
 }
 
 // cacheStats returns the statistics of the caches by name.

@@ -10,7 +10,8 @@ import (
 func TestMetricsReportHitsAndSizeOfEachCache(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 1, simcluster.LAN, func(s *simcluster.Simulation) {
-		for _, cache := range []string{"tokens", "posts", "post_counts", "blocks", "relation_counts", "followers", "encoded_posts", "post_marks", "home_pages"} {
+		caches := []string{"tokens", "posts", "post_counts", "blocks", "relation_counts", "followers", "encoded_posts"}
+		for _, cache := range caches {
 			for _, figure := range []string{"hits_total", "misses_total", "evictions_total", "entries", "bytes"} {
 				if s.CacheMetric(0, figure, cache) != 0 {
 					s.T.Errorf("%s of %s is %v on a fresh node", figure, cache, s.CacheMetric(0, figure, cache))
