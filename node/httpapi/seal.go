@@ -22,8 +22,7 @@ type seals struct {
 	ciphers *secrets.Keys[*subtle.AESSIV]
 }
 
-// sealed is the prefix of a sealed string. No unsealed string from an earlier build has this
-// prefix.
+// sealed is the prefix of a sealed string, with the version of its form.
 const sealed = "1."
 
 func newSeals(keyring *secrets.Keyring) seals {
@@ -45,12 +44,12 @@ func (s seals) seal(text, use string) string {
 	return sealed + base64.RawURLEncoding.EncodeToString(b)
 }
 
-// open decrypts a string that was sealed for a use, and returns false if that fails. Unsealed
-// strings from earlier builds are returned unchanged.
+// open decrypts a string that was sealed for a use, and returns false if that fails. Like seal, it leaves
+// the empty string as it is.
 func (s seals) open(text, use string) (string, bool) {
 	encoded, isSealed := strings.CutPrefix(text, sealed)
 	if !isSealed {
-		return text, true
+		return "", text == ""
 	}
 	b, err := base64.RawURLEncoding.Strict().DecodeString(encoded)
 	if err != nil {
@@ -77,9 +76,6 @@ const eventOf = "event"
 type listInput interface{ openCursor(x *exchange) error }
 
 func (p *Paging) openCursor(x *exchange) error {
-	if p.Cursor == "" {
-		return nil
-	}
 	text, ok := x.api.seals.open(p.Cursor, x.pageOf())
 	if p.Cursor = text; !ok {
 		return social.InvalidField("cursor", "is not a valid cursor for this list; omit it to start from the first page").

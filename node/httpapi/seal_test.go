@@ -81,7 +81,8 @@ func TestCursorsAreOpaqueAndValidForOneList(t *testing.T) {
 				t.Errorf("%s: with its cursor another node answers %d, and looks behind %q", op, rec.Code, w.cut.Cursor)
 			}
 			flipped := cursor[:10] + string(cursor[10]^1) + cursor[11:]
-			for what, bad := range map[string]string{"damaged": flipped, "cut": cursor[:12], "empty": "1."} {
+			invalid := map[string]string{"damaged": flipped, "cut": cursor[:12], "empty": "1.", "not sealed": postID}
+			for what, bad := range invalid {
 				if rec := read(other, pathOf(op), bad); rec.Code != 422 || problemOf(t, rec).Field != "cursor" {
 					t.Errorf("%s: with a cursor that is %s it answers %d %s", op, what, rec.Code, rec.Body)
 				}
@@ -97,9 +98,6 @@ func TestCursorsAreOpaqueAndValidForOneList(t *testing.T) {
 			if rec.Code != 422 || problemOf(t, rec).Field != "cursor" {
 				t.Errorf("%s takes the cursor of %s: %d %s", elsewhere, op, rec.Code, rec.Body)
 			}
-		}
-		if read(other, pathOf(op), postID); w.cut.Cursor != postID {
-			t.Errorf("%s does not take the cursor of an earlier build", op)
 		}
 	}
 }
@@ -144,13 +142,15 @@ func TestEventIDIsOpaqueAndResumesOnAnyNode(t *testing.T) {
 		}
 		return "1." + id
 	}
-	id := first(two, first(one, "7"))
+	id := first(two, first(one, sealedFor(eventOf, "7")))
 	if got, ok := one.seals.open(id, eventOf); !ok || got != "AQAQ7" { // fakeStream prepends AQ to the id that it resumes from
 		t.Errorf("the other node resumed after %q, %t", got, ok)
 	}
-	rec := send(two, "GET", "/v1/stream?channels=public&last_event_id="+id[:len(id)-2], "")
-	if rec.Code != 400 || problemOf(t, rec).Field != client.HeaderLastEventID {
-		t.Errorf("with a damaged id it gives %d %s", rec.Code, rec.Body)
+	for what, bad := range map[string]string{"damaged": id[:len(id)-2], "not sealed": "7"} {
+		rec := send(two, "GET", "/v1/stream?channels=public&last_event_id="+bad, "")
+		if rec.Code != 400 || problemOf(t, rec).Field != client.HeaderLastEventID {
+			t.Errorf("with an id that is %s it gives %d %s", what, rec.Code, rec.Body)
+		}
 	}
 }
 

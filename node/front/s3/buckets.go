@@ -253,7 +253,7 @@ func (g *Gateway) ListObjectsV2(request context.Context, in *s3.ListObjectsV2Inp
 		if err != nil {
 			return s3response.ListObjectsV2Result{}, s3err.GetAPIError(s3err.ErrInvalidRequest)
 		}
-		cut.After = strings.TrimSuffix(after, "\xff") // tokens of earlier builds may have this suffix
+		cut.After = after
 	}
 	p, err := g.list(request, *in.Bucket, cut)
 	more, count := p.next != "", int32(len(p.objects)+len(p.prefixes))
