@@ -83,7 +83,7 @@ func limitsIn(file *ast.File) (all []declaredLimit) {
 			}
 			for _, name := range spec.Names {
 				isLimit := limitName.MatchString(name.Name) || name.IsExported() && strings.HasPrefix(group, "Limits")
-				if isLimit && !strings.Contains(comment, "Deprecated:") {
+				if isLimit {
 					all = append(all, declaredLimit{name.Name, strings.TrimPrefix(comment, name.Name+" is "), group})
 				}
 			}

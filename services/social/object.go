@@ -21,11 +21,6 @@ const (
 	MaxBucketName     = 63   // characters
 	MaxObjectKey      = 1024 // bytes
 	MaxKeyDescription = 100  // characters
-
-	// MaxEarlierObjectKey was the limit of the first release.
-	//
-	// Deprecated: use MaxObjectKey.
-	MaxEarlierObjectKey = 421
 )
 
 // Bucket holds objects of an account. Its name is unique, like a username.
