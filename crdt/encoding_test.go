@@ -68,8 +68,6 @@ func FuzzConsumeRow(f *testing.F) {
 	f.Add(row.Append(nil))
 	f.Add(row.Remove().Append(nil))
 	f.Add(row.Put(dot(9, 9), late, []byte("value")).Append(nil))
-	f.Add([]byte(counted))
-	f.Add([]byte(countedMore))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, _, err := crdt.ConsumeRow(b)
 		if err != nil {

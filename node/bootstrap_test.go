@@ -36,7 +36,7 @@ func clusterOf(t *testing.T, r config.Ready) string {
 	t.Helper()
 	c := operatorOf(t, r)
 	defer c.Close()
-	within(t, "it is ready", func() error { return c.Ready(t.Context()) })
+	within(t, "it is ready", func() error { return c.Ready(t.Context(), client.ReadyOptions{}) })
 	ring, err := c.Ring(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -123,7 +123,7 @@ func TestNewNodeAtMembersAddressJoinsWithoutJoinFlag(t *testing.T) {
 		if err == nil && ring.Cluster != want {
 			err = fmt.Errorf("there are two clusters, %s and %s", want, ring.Cluster)
 		}
-		return cmp.Or(err, c.Ready(t.Context()))
+		return cmp.Or(err, c.Ready(t.Context(), client.ReadyOptions{}))
 	})
 }
 
@@ -197,7 +197,7 @@ func TestNodeWithOwnClusterIsNotReadyIfJoinNamesAnother(t *testing.T) {
 	c := client.New("http://" + realnode.Start(t, given(t, dir, "127.0.0.1:0", others.Gossip)).HTTP)
 	defer c.Close()
 	within(t, "it is not ready, and says what to do", func() error {
-		err := c.Ready(t.Context())
+		err := c.Ready(t.Context(), client.ReadyOptions{})
 		if err == nil || !strings.Contains(err.Error(), "its own cluster, although --join lists other nodes") {
 			return fmt.Errorf("it says %w", err)
 		}

@@ -31,7 +31,7 @@ func TestEdgeNodeIsListedWhileRunningAndNotReportedDownAfterwards(t *testing.T) 
 	if _, err := client.New(edge.URL).SignUp(ctx, client.SignUp{Username: "ada", Password: "correct horse"}); err != nil {
 		t.Fatal(err)
 	}
-	if u, err := asked.User(ctx, "@ada"); err != nil || u.Username != "ada" {
+	if u, err := asked.Account(ctx, "@ada"); err != nil || u.Username != "ada" {
 		t.Errorf("the owner has %+v, %v", u, err)
 	}
 	looks := func(nodes int) bool {

@@ -156,7 +156,7 @@ func TestSearchWorksWhenTheReadyLineIsPrinted(t *testing.T) {
 	if err != nil || found.Shards.Answered != found.Shards.Asked {
 		t.Errorf("search: %+v, %v", found.Shards, err)
 	}
-	if err := api.Ready(t.Context()); err != nil {
+	if err := api.Ready(t.Context(), client.ReadyOptions{}); err != nil {
 		t.Error(err)
 	}
 }

@@ -236,7 +236,7 @@ func (s *fedifyStory) nodeDiesWhilePostsAreUnderWay() {
 func (s *fedifyStory) editsAndDeletions() {
 	ours := s.post(client.NewPost{Text: "a tpyo"})
 	s.receives(created(doc{"id": s.uri(ours)}))
-	edited := must(s.ada.EditPost(s.t.Context(), ours.ID, "a typo"))(s.t)
+	edited := must(s.ada.EditPost(s.t.Context(), ours.ID, client.PostPatch{Text: "a typo"}))(s.t)
 	s.receives(doc{"type": "Update", "object": doc{"id": s.uri(ours), "content": "<p>a typo</p>", "updated": edited.EditedAt.UnixMilli()}})
 	s.ok(s.ada.DeletePost(s.t.Context(), ours.ID))
 	s.receives(doc{"type": "Delete", "object": s.uri(ours)})
@@ -259,7 +259,7 @@ func (s *fedifyStory) likesRepostsAndPins() {
 
 	uri, id := s.shares(doc{"content": "and me"})
 	s.ok(s.ada.Like(ctx, id))
-	s.ok(s.ada.Repost(ctx, id))
+	s.ok(s.ada.Repost(ctx, id, ""))
 	like, repost = s.receives(doc{"type": "Like", "object": uri}), s.receives(doc{"type": "Announce", "object": uri, "to": array{activitypub.Public}})
 	s.finds(s.cal, repost, doc{"type": "Announce", "actor": s.adaURI, "object": uri})
 	s.ok(s.ada.Unlike(ctx, id))
@@ -334,7 +334,8 @@ func (s *fedifyStory) profiles() {
 	s.send(s.fay, "Update", s.fay.uri)
 	var fay social.User
 	s.becomes("fay's profile", doc{"display_name": "Fay F.", "bio": "I brew tea", "locked": true, "fields": array{doc{"name": "Likes", "value": "tea"}}}, func() any {
-		fay, _ = s.ada.User(ctx, s.fay.id)
+		account, _ := s.ada.Account(ctx, s.fay.id)
+		fay = account.User
 		return s.described(fay, nil)
 	})
 	s.loadsPicture(fay.Avatar)
@@ -395,7 +396,9 @@ func (s *fedifyStory) blocks() {
 
 func (s *fedifyStory) accountDeletions() {
 	s.send(s.cal, "Delete", s.cal.uri)
-	s.becomes("cal's profile", doc{"status": http.StatusNotFound}, func() any { return s.described(s.ada.User(s.t.Context(), s.cal.id)) })
+	s.becomes("cal's profile", doc{"status": http.StatusNotFound}, func() any {
+		return s.described(s.ada.Account(s.t.Context(), s.cal.id))
+	})
 	s.ok(s.ada.DeleteUser(s.t.Context(), s.me.ID))
 	s.receives(doc{"type": "Delete", "actor": s.adaURI, "object": s.adaURI})
 	s.finds(s.fay, s.adaURI, doc{"type": nil})

@@ -68,11 +68,8 @@ func (v *backupVerb) Run(c *console) error {
 	}
 	var summary archive.Summary
 	take := func(f archive.File) (err error) {
-		backUp := api.BackUp
-		if v.WithoutFiles {
-			backUp = api.BackUpWithoutFiles
-		}
-		summary, err = backUp(c.ctx, f, v.ThisNode, c.progress("partitions"))
+		options := client.BackupOptions{ThisNode: v.ThisNode, WithoutFiles: v.WithoutFiles}
+		summary, err = api.BackUp(c.ctx, f, options, c.progress("partitions"))
 		return err
 	}
 	if v.File == stdioName {

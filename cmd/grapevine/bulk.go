@@ -46,7 +46,7 @@ func (v *bulkVerb) Run(c *console) error {
 		}
 		defer in.Close()
 	}
-	done, err := api.BulkWith(c.ctx, in, client.BulkOptions{Source: v.Source, Zone: v.Zone}, func(l social.BulkLine) {
+	done, err := api.Bulk(c.ctx, in, client.BulkOptions{Source: v.Source, Zone: v.Zone}, func(l social.BulkLine) {
 		fmt.Fprintf(c.err, "line %d: %s\n", l.Line, describeLineError(l))
 	})
 	if p, ok := errors.AsType[*client.Problem](err); ok && p.Field == "zone" {

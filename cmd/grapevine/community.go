@@ -259,14 +259,14 @@ func (v *describeVerb) change(c *console, as *client.Client) error {
 	case v.Picture == nil:
 		return nil
 	case *v.Picture == "":
-		return as.RemoveCommunityPicture(c.ctx)
+		return as.RemoveCommunityImage(c.ctx, client.CommunityPicture)
 	}
 	file, err := os.Open(*v.Picture)
 	if err != nil {
 		return fmt.Errorf("%w; give the path of a picture with --picture", err)
 	}
 	defer file.Close()
-	_, err = as.SetCommunityPicture(c.ctx, file)
+	_, err = as.SetCommunityImage(c.ctx, client.CommunityPicture, file)
 	return err
 }
 

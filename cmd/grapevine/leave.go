@@ -319,7 +319,7 @@ func (v *forgetVerb) Run(c *console) error {
 	if err := v.confirm(c, "forget node %s and the writes that only it has", target); err != nil {
 		return err
 	}
-	d, err := v.remove(c, api.Forget, api.ForgetWithLoss)
+	d, err := v.remove(c, api.Forget)
 	if _, hasAdvice := errors.AsType[*hinted](err); hasAdvice {
 		return err
 	}
@@ -338,11 +338,11 @@ func (v *forgetVerb) Run(c *console) error {
 }
 
 // removal is a call that takes a node out of the ring.
-type removal func(ctx context.Context, node string) (client.Departure, error)
+type removal func(ctx context.Context, node string, o client.RemovalOptions) (client.Departure, error)
 
 // remove tries the safe call first, even with --accept-loss, since its refusal says what would be lost.
-func (v *forgetVerb) remove(c *console, safely, withLoss removal) (client.Departure, error) {
-	d, err := safely(c.ctx, v.Member)
+func (v *forgetVerb) remove(c *console, call removal) (client.Departure, error) {
+	d, err := call(c.ctx, v.Member, client.RemovalOptions{})
 	refusal, ok := errors.AsType[*client.Problem](err)
 	switch {
 	case !ok || refusal.Field != apitypes.AcceptLoss:
@@ -359,14 +359,14 @@ func (v *forgetVerb) remove(c *console, safely, withLoss removal) (client.Depart
 	if err := v.ask(c, warning); err != nil {
 		return d, err
 	}
-	return withLoss(c.ctx, v.Member)
+	return call(c.ctx, v.Member, client.RemovalOptions{AcceptLoss: true})
 }
 
 func (v *forgetVerb) revoke(c *console, target string) error {
 	if err := v.confirm(c, "bar node %s for good, and forget the writes that only it has", target); err != nil {
 		return err
 	}
-	d, err := v.remove(c, c.client.RevokeNode, c.client.RevokeNodeWithLoss)
+	d, err := v.remove(c, c.client.RevokeNode)
 	if _, hasAdvice := errors.AsType[*hinted](err); hasAdvice {
 		return err
 	}

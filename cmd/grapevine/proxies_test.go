@@ -298,7 +298,7 @@ func anIdleStreamDelivers(ctx context.Context, f front) error {
 		return err
 	}
 	var posted chan error
-	err = c.Stream(ctx, []string{"home"}, "", func(e client.StreamEvent) error {
+	err = c.Stream(ctx, client.StreamOptions{Channels: []string{"home"}}, func(e client.StreamEvent) error {
 		switch e.Event {
 		case "open":
 			posted = postLater(ctx, c)

@@ -61,9 +61,9 @@ func (v *listSignUpsVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
 		all, err := newest(c, v.Limit, func(ctx context.Context, pageReq social.PageRequest) (client.Gathered[social.SignUpRule], error) {
 			if v.Covering != "" {
-				return ungathered(as.SignUpRulesFor(ctx, v.List, v.Covering))
+				return ungathered(as.SignUpRules(ctx, v.List, v.Covering, client.PageRequest{}))
 			}
-			return ungathered(as.SignUpRules(ctx, v.List, pageReq))
+			return ungathered(as.SignUpRules(ctx, v.List, "", pageReq))
 		})
 		if err != nil {
 			return err

@@ -40,8 +40,3 @@ type Vote struct {
 
 // ConversationPage is the reply of GET /v1/conversations.
 type ConversationPage = social.Page[social.Conversation[*social.Post]]
-
-// MediaPatch is a body of PATCH /v1/media/{id} that changes only the description.
-type MediaPatch struct {
-	Description string `json:"description" maxLength:"1500" doc:"Alt text. Empty for none."`
-}

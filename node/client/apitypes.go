@@ -123,7 +123,6 @@ type (
 	PublicPage       = apitypes.PublicPage
 	Vote             = apitypes.Vote
 	ConversationPage = apitypes.ConversationPage
-	MediaPatch       = apitypes.MediaPatch
 
 	Problem      = apitypes.Problem
 	ProblemError = apitypes.ProblemError

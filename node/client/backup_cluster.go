@@ -18,21 +18,18 @@ import (
 // Progress is called with the state of a backup or a restore, never concurrently.
 type Progress = archive.Progress
 
+// BackupOptions says what a backup leaves out.
+type BackupOptions struct {
+	ThisNode     bool // it has only the copies on the client's node, as they are
+	WithoutFiles bool // after a restore, the files' metadata exists but they cannot be read
+}
+
 // BackUp writes an archive of the whole cluster. It reads each partition from a caught-up owner,
-// and tries another one if that fails. With thisNode it writes only the copies on the client's
-// node, as they are. It needs the operator token.
-func (c *Client) BackUp(ctx context.Context, f archive.File, thisNode bool, progress Progress) (archive.Summary, error) {
-	return c.backUp(ctx, f, thisNode, true, progress)
-}
-
-// BackUpWithoutFiles is BackUp without file contents. After a restore, the files' metadata exists
-// but they cannot be read.
-func (c *Client) BackUpWithoutFiles(ctx context.Context, f archive.File, thisNode bool, progress Progress) (archive.Summary, error) {
-	return c.backUp(ctx, f, thisNode, false, progress)
-}
-
-func (c *Client) backUp(ctx context.Context, f archive.File, thisNode, files bool, progress Progress) (archive.Summary, error) {
-	header, sources, wanted, err := c.planBackup(ctx, thisNode, files)
+// and tries another one if that fails. It needs the operator token.
+func (c *Client) BackUp(
+	ctx context.Context, f archive.File, o BackupOptions, progress Progress,
+) (archive.Summary, error) {
+	header, sources, wanted, err := c.planBackup(ctx, o.ThisNode, !o.WithoutFiles)
 	if err != nil {
 		return archive.Summary{}, err
 	}

@@ -62,14 +62,16 @@ func signUpListPath(l SignUpList) string {
 	return moderationPath + "sign-up-rules/" + url.PathEscape(string(l))
 }
 
-// SignUpRules lists the rules of a list, newest first.
-func (c *Client) SignUpRules(ctx context.Context, l SignUpList, page social.PageRequest) (social.Page[SignUpRule], error) {
-	return list[SignUpRule](ctx, c, signUpListPath(l), page)
-}
-
-// SignUpRulesFor returns the rules of a list that cover an email address, a domain or an IP address.
-func (c *Client) SignUpRulesFor(ctx context.Context, l SignUpList, subject string) (out social.Page[SignUpRule], err error) {
-	return out, c.call(ctx, "GET", signUpListPath(l)+"?q="+url.QueryEscape(subject), nil, &out)
+// SignUpRules lists the rules of a list, newest first. With a subject, which is an email address, a domain
+// or an IP address, it lists those that cover it.
+func (c *Client) SignUpRules(
+	ctx context.Context, l SignUpList, subject string, page social.PageRequest,
+) (out social.Page[SignUpRule], err error) {
+	q := pageValues(page)
+	if subject != "" {
+		q.Set("q", subject)
+	}
+	return out, c.call(ctx, "GET", signUpListPath(l)+"?"+q.Encode(), nil, &out)
 }
 
 // AddSignUpRule adds a rule to a list.

@@ -12,24 +12,20 @@ import (
 	"grapevine/services/social"
 )
 
-// Bulk imports accounts, follows, posts and likes from another system. The file has one JSON object
-// per line, such as a social.BulkUser. Source names that system, and may be empty. While the file
-// is read, onLine is called with each line of the reply: the rejected lines and, with ids, the ids
-// assigned to the others. The counts come last. If they are not Complete, send the file again. Bulk
-// needs the operator token.
-func (c *Client) Bulk(ctx context.Context, file io.Reader, source string, ids bool, onLine func(social.BulkLine)) (done social.BulkDone, err error) {
-	return c.BulkWith(ctx, file, BulkOptions{Source: source, IDs: ids}, onLine)
-}
-
 // BulkOptions are the parameters of POST /v1/bulk.
 type BulkOptions struct {
-	Source string
+	Source string // names the other system; may be empty
 	Zone   string // for times without a zone; such as UTC or Europe/Paris
 	IDs    bool
 }
 
-// BulkWith is Bulk with all its options.
-func (c *Client) BulkWith(ctx context.Context, file io.Reader, o BulkOptions, onLine func(social.BulkLine)) (done social.BulkDone, err error) {
+// Bulk imports accounts, follows, posts and likes from another system. The file has one JSON object
+// per line, such as a social.BulkUser. While the file is read, onLine is called with each line of the
+// reply: the rejected lines and, with o.IDs, the ids assigned to the others. The counts come last. If
+// they are not Complete, send the file again. Bulk needs the operator token.
+func (c *Client) Bulk(
+	ctx context.Context, file io.Reader, o BulkOptions, onLine func(social.BulkLine),
+) (done social.BulkDone, err error) {
 	query := url.Values{}
 	if o.Source != "" {
 		query.Set("source", o.Source)

@@ -23,7 +23,7 @@ func TestTheClientTalksToAServerThatOffersHTTP2(t *testing.T) {
 	defer c.Close()
 	// This stands in for the system's authorities. TrustCA would replace the transport.
 	c.http.Transport.(*http.Transport).TLSClientConfig.RootCAs = server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
-	if err := c.Ready(t.Context()); err != nil {
+	if err := c.Ready(t.Context(), ReadyOptions{}); err != nil {
 		t.Error(err)
 	}
 }
@@ -72,7 +72,7 @@ func TestErrorReplyWithoutProblemBodyIsAnError(t *testing.T) {
 		w.Write([]byte("<html>bad\ngateway"))
 	}))
 	defer s.Close()
-	_, err := New(s.URL+"/").User(t.Context(), "@alice")
+	_, err := New(s.URL+"/").Account(t.Context(), "@alice")
 	if StatusOf(err) != 502 || !strings.HasSuffix(err.Error(), "Bad Gateway: <html>bad") {
 		t.Errorf("got %v", err)
 	}

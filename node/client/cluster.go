@@ -40,9 +40,6 @@ func (c *Client) CutOff(ctx context.Context, ids ...string) error {
 	return c.call(ctx, "POST", "/v1/unsafe/faults", Faults{Block: append([]string{}, ids...)}, nil)
 }
 
-// Block is the former name of CutOff. To block a user, see BlockUser.
-func (c *Client) Block(ctx context.Context, ids ...string) error { return c.CutOff(ctx, ids...) }
-
 // CancelLeave keeps the node in the ring if it is still waiting to leave, and fails with 409 if it
 // has left. It needs the operator token.
 func (c *Client) CancelLeave(ctx context.Context) (out Departure, err error) {
@@ -67,17 +64,25 @@ func (c *Client) Leave(ctx context.Context) (out Departure, err error) {
 	return out, c.call(ctx, "POST", "/v1/cluster/leave", nil, &out)
 }
 
+// RemovalOptions says what the removal of a node may cost.
+type RemovalOptions struct {
+	// AcceptLoss allows it to drop the last copy of a partition. That partition is then unavailable until one of
+	// its disks returns, or StartEmpty is called.
+	AcceptLoss bool
+}
+
+func (o RemovalOptions) query() string {
+	if o.AcceptLoss {
+		return "?accept_loss=true"
+	}
+	return ""
+}
+
 // Forget removes a node that will not return, given its id or short id. The other owners
 // restore its copies. Data that only that node had is lost, unless it returns after all.
 // Forget needs the operator token, and fails with 409 if the node is alive or may have the last copy of a partition.
-func (c *Client) Forget(ctx context.Context, node string) (out Departure, err error) {
-	return out, c.call(ctx, "POST", "/v1/cluster/forget/"+url.PathEscape(node), nil, &out)
-}
-
-// ForgetWithLoss is like Forget, but also drops the last copy of a partition. That partition is then unavailable
-// until one of its disks returns, or StartEmpty is called.
-func (c *Client) ForgetWithLoss(ctx context.Context, node string) (out Departure, err error) {
-	return out, c.call(ctx, "POST", "/v1/cluster/forget/"+url.PathEscape(node)+"?accept_loss=true", nil, &out)
+func (c *Client) Forget(ctx context.Context, node string, o RemovalOptions) (out Departure, err error) {
+	return out, c.call(ctx, "POST", "/v1/cluster/forget/"+url.PathEscape(node)+o.query(), nil, &out)
 }
 
 // ChangeRing starts to change the number of copies. Until that is done, the new number is Ring.NextCopies.

@@ -21,16 +21,6 @@ func (c *Client) DescribeCommunity(ctx context.Context, in social.CommunityPatch
 	return out, c.call(ctx, "PATCH", communityPath, in, &out)
 }
 
-// SetCommunityPicture uploads the community's image. It needs an admin's or the operator's token.
-func (c *Client) SetCommunityPicture(ctx context.Context, picture io.Reader) (social.Community, error) {
-	return upload[social.Community](ctx, c, http.MethodPut, communityPath+"/picture", picture)
-}
-
-// RemoveCommunityPicture removes the community's image.
-func (c *Client) RemoveCommunityPicture(ctx context.Context) error {
-	return c.call(ctx, "DELETE", communityPath+"/picture", nil, nil)
-}
-
 type (
 	// CommunityImage names one of a community's images.
 	CommunityImage = social.CommunityImage
@@ -58,7 +48,7 @@ const (
 	IconMaskable = social.IconMaskable
 )
 
-// SetCommunityImage is SetCommunityPicture for any of them.
+// SetCommunityImage uploads one of the community's images. It needs an admin's or the operator's token.
 func (c *Client) SetCommunityImage(ctx context.Context, which CommunityImage, image io.Reader) (social.Community, error) {
 	return upload[social.Community](ctx, c, http.MethodPut, communityPath+"/"+string(which), image)
 }

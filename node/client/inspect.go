@@ -42,15 +42,19 @@ func (c *Client) Health(ctx context.Context) (out Health, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/health", nil, &out)
 }
 
-// Ready returns nil if the node serves, and a *Problem with the reason if it runs but
-// does not serve.
-func (c *Client) Ready(ctx context.Context) error {
-	return c.call(ctx, "GET", "/readyz", nil, nil)
+// ReadyOptions says what a node is to be ready for.
+type ReadyOptions struct {
+	ForRestart bool // the next node of a rolling restart may be stopped
 }
 
-// ReadyForRestart returns no error if the next node of a rolling restart may be stopped.
-func (c *Client) ReadyForRestart(ctx context.Context) error {
-	return c.call(ctx, "GET", "/readyz?for=restart", nil, nil)
+// Ready returns nil if the node serves, and a *Problem with the reason if it runs but
+// does not serve.
+func (c *Client) Ready(ctx context.Context, o ReadyOptions) error {
+	path := "/readyz"
+	if o.ForRestart {
+		path += "?for=restart"
+	}
+	return c.call(ctx, "GET", path, nil, nil)
 }
 
 // Overview makes the node gather the reports of all nodes. With partitions, the reports

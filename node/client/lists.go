@@ -37,11 +37,6 @@ func (c *Client) GetList(ctx context.Context, id string) (out social.List, err e
 	return out, c.call(ctx, "GET", listPath(id), nil, &out)
 }
 
-// RenameList changes the title of a list of the client's own account.
-func (c *Client) RenameList(ctx context.Context, id, title string) (out social.List, err error) {
-	return c.UpdateList(ctx, id, ListPatch{Title: &title})
-}
-
 // UpdateList changes the title or settings of a list of the client's own account.
 func (c *Client) UpdateList(ctx context.Context, id string, patch ListPatch) (out social.List, err error) {
 	return out, c.call(ctx, "PATCH", listPath(id), patch, &out)

@@ -32,11 +32,6 @@ func (c *Client) Media(ctx context.Context, id string) (out social.Media, err er
 	return out, c.call(ctx, "GET", mediaPath(id), nil, &out)
 }
 
-// DescribeMedia changes the description of an upload of the client's account.
-func (c *Client) DescribeMedia(ctx context.Context, id, description string) (out social.Media, err error) {
-	return out, c.call(ctx, "PATCH", mediaPath(id), MediaPatch{Description: description}, &out)
-}
-
 // UpdateMedia changes the description, focal point or thumbnail of an upload of the client's account.
 func (c *Client) UpdateMedia(ctx context.Context, id string, change social.MediaChange) (out social.Media, err error) {
 	return out, c.call(ctx, "PATCH", mediaPath(id), change, &out)

@@ -7,16 +7,19 @@ import (
 	"grapevine/services/social"
 )
 
-// Notifications lists the notifications of the client's account, newest first. Related
-// ones are grouped.
-func (c *Client) Notifications(ctx context.Context, page social.PageRequest) (out NotificationPage, err error) {
-	return out, c.call(ctx, "GET", "/v1/notifications"+pageQuery(page), nil, &out)
+// NotificationOptions says how notifications are listed.
+type NotificationOptions struct {
+	Ungrouped bool // related ones are listed one by one
 }
 
-// EachNotification is like Notifications, without grouping.
-func (c *Client) EachNotification(ctx context.Context, page social.PageRequest) (out NotificationPage, err error) {
+// Notifications lists the notifications of the client's account, newest first.
+func (c *Client) Notifications(
+	ctx context.Context, page social.PageRequest, o NotificationOptions,
+) (out NotificationPage, err error) {
 	q := pageValues(page)
-	q.Set("grouped", "false")
+	if o.Ungrouped {
+		q.Set("grouped", "false")
+	}
 	return out, c.call(ctx, "GET", "/v1/notifications?"+q.Encode(), nil, &out)
 }
 

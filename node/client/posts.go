@@ -61,14 +61,10 @@ func (c *Client) Likes(ctx context.Context, id string, page social.PageRequest) 
 	return list[social.User](ctx, c, postPath(id)+"/likes", page)
 }
 
-// Repost shares a post with the followers of the client's account.
-func (c *Client) Repost(ctx context.Context, id string) error {
-	return c.call(ctx, "PUT", postPath(id)+"/repost", nil, nil)
-}
-
-// RepostAs is Repost with a visibility: public, unlisted or followers.
-func (c *Client) RepostAs(ctx context.Context, id string, v Visibility) error {
-	return c.call(ctx, "PUT", postPath(id)+"/repost?visibility="+url.QueryEscape(string(v)), nil, nil)
+// Repost shares a post with the followers of the client's account. The visibility is public, unlisted or
+// followers, or empty for the default.
+func (c *Client) Repost(ctx context.Context, id string, v Visibility) error {
+	return c.call(ctx, "PUT", postPath(id)+"/repost"+optionalQuery("visibility", string(v)), nil, nil)
 }
 
 // Unrepost removes a repost.
@@ -171,29 +167,26 @@ func (c *Client) Unbookmark(ctx context.Context, id string) error {
 	return c.call(ctx, "DELETE", postPath(id)+"/bookmark", nil, nil)
 }
 
+// SavedOptions orders a list of likes or bookmarks.
+type SavedOptions struct {
+	LatestFirst bool // by the time of the like or bookmark, instead of that of the post
+}
+
 // Bookmarks lists the bookmarks of the client's account.
-func (c *Client) Bookmarks(ctx context.Context, page social.PageRequest) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, "/v1/bookmarks", page, nil)
+func (c *Client) Bookmarks(ctx context.Context, page PageRequest, o SavedOptions) (social.Page[social.Post], error) {
+	return c.saved(ctx, "/v1/bookmarks", page, o)
 }
 
 // Liked lists the posts that the client's account likes.
-func (c *Client) Liked(ctx context.Context, page social.PageRequest) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, "/v1/likes", page, nil)
+func (c *Client) Liked(ctx context.Context, page PageRequest, o SavedOptions) (social.Page[social.Post], error) {
+	return c.saved(ctx, "/v1/likes", page, o)
 }
 
-// LatestBookmarks is Bookmarks ordered by the time of bookmarking, latest first.
-func (c *Client) LatestBookmarks(ctx context.Context, page social.PageRequest) (social.Page[social.Post], error) {
-	return c.saved(ctx, "/v1/bookmarks", page)
-}
-
-// LatestLiked is Liked ordered by the time of the like, latest first.
-func (c *Client) LatestLiked(ctx context.Context, page social.PageRequest) (social.Page[social.Post], error) {
-	return c.saved(ctx, "/v1/likes", page)
-}
-
-func (c *Client) saved(ctx context.Context, path string, page social.PageRequest) (out social.Page[social.Post], err error) {
+func (c *Client) saved(ctx context.Context, path string, page PageRequest, o SavedOptions) (out Page[Post], err error) {
 	q := pageValues(page)
-	q.Set("sort", "saved")
+	if o.LatestFirst {
+		q.Set("sort", "saved")
+	}
 	return out, c.call(ctx, "GET", path+"?"+q.Encode(), nil, &out)
 }
 

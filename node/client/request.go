@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 
 	"grapevine/services/social"
 	"grapevine/store/archive"
@@ -34,6 +35,14 @@ func (c *Client) call(ctx context.Context, method, path string, in, out any, hea
 // list gets a page of a list.
 func list[T any](ctx context.Context, c *Client, path string, page social.PageRequest) (out social.Page[T], err error) {
 	return out, c.call(ctx, "GET", path+pageQuery(page), nil, &out)
+}
+
+// optionalQuery returns a query with one parameter, or nothing if its value is empty.
+func optionalQuery(name, value string) string {
+	if value == "" {
+		return ""
+	}
+	return "?" + name + "=" + url.QueryEscape(value)
 }
 
 // upload sends the content of r, and decodes the JSON reply.

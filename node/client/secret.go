@@ -17,13 +17,8 @@ type (
 )
 
 // RevokeNode is like Forget, but also bars the node's identity for good, even if it is running.
-func (c *Client) RevokeNode(ctx context.Context, node string) (out Departure, err error) {
-	return out, c.call(ctx, "POST", "/v1/cluster/revoke/"+url.PathEscape(node), nil, &out)
-}
-
-// RevokeNodeWithLoss is like RevokeNode, but drops last copies as ForgetWithLoss does.
-func (c *Client) RevokeNodeWithLoss(ctx context.Context, node string) (out Departure, err error) {
-	return out, c.call(ctx, "POST", "/v1/cluster/revoke/"+url.PathEscape(node)+"?accept_loss=true", nil, &out)
+func (c *Client) RevokeNode(ctx context.Context, node string, o RemovalOptions) (out Departure, err error) {
+	return out, c.call(ctx, "POST", "/v1/cluster/revoke/"+url.PathEscape(node)+o.query(), nil, &out)
 }
 
 // Secret describes the cluster secret, without revealing it. It needs the operator token.

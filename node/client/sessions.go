@@ -8,12 +8,7 @@ import (
 )
 
 // LogIn opens a session. It does not change the client's token.
-func (c *Client) LogIn(ctx context.Context, username, password string) (social.Session, error) {
-	return c.LogInAs(ctx, Login{Username: username, Password: password})
-}
-
-// LogInAs is LogIn with a name for the device.
-func (c *Client) LogInAs(ctx context.Context, in Login) (out social.Session, err error) {
+func (c *Client) LogIn(ctx context.Context, in Login) (out social.Session, err error) {
 	return out, c.call(ctx, "POST", "/v1/sessions", in, &out)
 }
 

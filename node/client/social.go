@@ -21,12 +21,7 @@ func (c *Client) SetPassword(ctx context.Context, ref string, in NewPassword) er
 	return c.call(ctx, "PUT", userPath(ref)+"/password", in, nil)
 }
 
-// User returns an account by its id or @name.
-func (c *Client) User(ctx context.Context, ref string) (out social.User, err error) {
-	return out, c.call(ctx, "GET", userPath(ref), nil, &out)
-}
-
-// Account returns an account with its counts, and the client's own also with its notices.
+// Account returns an account by its id or @name, with its counts, and the client's own also with its notices.
 func (c *Client) Account(ctx context.Context, ref string) (out Account, err error) {
 	return out, c.call(ctx, "GET", userPath(ref), nil, &out)
 }
@@ -83,13 +78,8 @@ func (c *Client) GetPost(ctx context.Context, id string) (out social.Post, err e
 	return out, c.call(ctx, "GET", postPath(id), nil, &out)
 }
 
-// EditPost changes the text of a post of the client's own account.
-func (c *Client) EditPost(ctx context.Context, id, text string) (social.Post, error) {
-	return c.RevisePost(ctx, id, PostPatch{Text: text})
-}
-
-// RevisePost changes the text or the media of a post of the client's own account.
-func (c *Client) RevisePost(ctx context.Context, id string, in PostPatch) (out social.Post, err error) {
+// EditPost changes the text or the media of a post of the client's own account.
+func (c *Client) EditPost(ctx context.Context, id string, in PostPatch) (out social.Post, err error) {
 	return out, c.call(ctx, "PATCH", postPath(id), in, &out)
 }
 

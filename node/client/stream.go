@@ -16,22 +16,24 @@ import (
 // maxEvent is the maximum length of a stream line, in bytes.
 const maxEvent = 1 << 20
 
-// Stream calls handle for each event of the channels until ctx ends, handle fails, or the node ends
-// the stream, which returns io.EOF. After, if not empty, is the ID of the last event received, from
-// any node. It has no timeout other than ctx.
-func (c *Client) Stream(ctx context.Context, channels []string, after string, handle func(StreamEvent) error) error {
-	return c.StreamTypes(ctx, channels, nil, after, handle)
+// StreamOptions says which events a stream has.
+type StreamOptions struct {
+	Channels []string
+	// Types are post, notification, message, post.updated, post.deleted and post.counts. None means the first three.
+	Types []string
+	// After, if not empty, is the ID of the last event received, from any node.
+	After string
 }
 
-// StreamTypes is Stream for the given event types: post, notification, message, post.updated,
-// post.deleted, post.counts. An empty list means the first three.
-func (c *Client) StreamTypes(ctx context.Context, channels, types []string, after string, handle func(StreamEvent) error) error {
-	query := url.Values{"channels": {strings.Join(channels, ",")}}
-	if len(types) > 0 {
-		query.Set("types", strings.Join(types, ","))
+// Stream calls handle for each event until ctx ends, handle fails, or the node ends the stream, which
+// returns io.EOF. It has no timeout other than ctx.
+func (c *Client) Stream(ctx context.Context, o StreamOptions, handle func(StreamEvent) error) error {
+	query := url.Values{"channels": {strings.Join(o.Channels, ",")}}
+	if len(o.Types) > 0 {
+		query.Set("types", strings.Join(o.Types, ","))
 	}
-	if after != "" {
-		query.Set("last_event_id", after)
+	if o.After != "" {
+		query.Set("last_event_id", o.After)
 	}
 	resp, err := c.stream(ctx, http.MethodGet, "/v1/stream?"+query.Encode(), nil)
 	if err != nil {

@@ -39,23 +39,25 @@ func TestCodesTellRefusedSignUpsAndLoginsApart(t *testing.T) {
 		eve := visitor.With(client.WithToken(testenv.Must(signUp("eve")).Session.Token))
 		failsWith(w, client.CodeUsernameTaken)(signUp("ada"))
 		failsWith(w, client.CodeUsernameReserved)(signUp("admin"))
-		failsWith(w, client.CodeWrongCredentials)(visitor.LogIn(ctx, "eve", "another password"))
-		failsWith(w, client.CodeWrongCredentials)(visitor.LogIn(ctx, "nobody", password))
+		wrong := client.Login{Username: "eve", Password: "another password"}
+		failsWith(w, client.CodeWrongCredentials)(visitor.LogIn(ctx, wrong))
+		failsWith(w, client.CodeWrongCredentials)(visitor.LogIn(ctx, client.Login{Username: "nobody", Password: password}))
 		failsWith(w, client.CodeWrongPassword)(eve.ConfirmDeletion(ctx, "another password"))
-		failsWith(w, client.CodeTokenInvalid)(visitor.With(client.WithToken("nonsense")).User(ctx, client.Me))
+		failsWith(w, client.CodeTokenInvalid)(visitor.With(client.WithToken("nonsense")).Account(ctx, client.Me))
 		failsWith(w, client.CodeRoleRequired)(eve.Filters(ctx))
 
 		end := time.Now().Add(48 * time.Hour).Truncate(time.Second)
 		w.Moderate(0, social.NewAction{Action: social.ActSuspend, User: "@eve", EndsAt: end})
 		w.Settle()
-		failsWith(w, client.CodeAccountSuspended)(eve.User(ctx, client.Me))
-		params := failsWith(w, client.CodeAccountSuspended)(visitor.LogIn(ctx, "eve", password))
+		failsWith(w, client.CodeAccountSuspended)(eve.Account(ctx, client.Me))
+		right := client.Login{Username: "eve", Password: password}
+		params := failsWith(w, client.CodeAccountSuspended)(visitor.LogIn(ctx, right))
 		w.Equal("the rules true", params.Reason, params.Until.Equal(end))
-		failsWith(w, client.CodeWrongCredentials)(visitor.LogIn(ctx, "eve", "another password"))
+		failsWith(w, client.CodeWrongCredentials)(visitor.LogIn(ctx, wrong))
 
 		setMode(social.SignUpApproval)
 		w.Succeeds(signUp("joe"))
-		failsWith(w, client.CodeApprovalPending)(visitor.LogIn(ctx, "joe", password))
+		failsWith(w, client.CodeApprovalPending)(visitor.LogIn(ctx, client.Login{Username: "joe", Password: password}))
 		setMode(social.SignUpInvite)
 		failsWith(w, client.CodeInviteRequired)(signUp("kim"))
 		setMode(social.SignUpClosed)
@@ -63,7 +65,7 @@ func TestCodesTellRefusedSignUpsAndLoginsApart(t *testing.T) {
 
 		w.Succeeds(w.As(simcluster.Operator, 0).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
 		w.Settle()
-		failsWith(w, client.CodeMembersOnly)(visitor.User(ctx, "@ada"))
+		failsWith(w, client.CodeMembersOnly)(visitor.Account(ctx, "@ada"))
 	})
 }
 
@@ -101,7 +103,7 @@ func TestHiddenAndDeletedThingsHaveTheSameCode(t *testing.T) {
 		}
 		w.Moderate(0, social.NewAction{Action: social.ActSuspend, User: "@ada"})
 		w.Settle()
-		failsWith(w, client.CodeUserNotFound)(bob.User(ctx, "@ada"))
-		failsWith(w, client.CodeUserNotFound)(bob.User(ctx, "@nobody"))
+		failsWith(w, client.CodeUserNotFound)(bob.Account(ctx, "@ada"))
+		failsWith(w, client.CodeUserNotFound)(bob.Account(ctx, "@nobody"))
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/services/social"
 	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 // journey holds the nodes that an app uses in turn, and three of its users.
@@ -129,8 +130,8 @@ func postTexts(posts []social.Post) []string {
 func peopleSignUp(t *testing.T, l *journey) {
 	l.ada, l.bob, l.eve = newApp(t, l.next(), "ada"), newApp(t, l.next(), "bob"), newApp(t, l.next(), "eve")
 	for range l.nodes {
-		must[social.Session](t)(l.as(l.bob).LogIn(t.Context(), "bob", "a long password"))
-		_, err := l.as(l.bob).LogIn(t.Context(), "bob", "a wrong password")
+		must[social.Session](t)(l.as(l.bob).LogIn(t.Context(), client.Login{Username: "bob", Password: "a long password"}))
+		_, err := l.as(l.bob).LogIn(t.Context(), client.Login{Username: "bob", Password: "a wrong password"})
 		wantStatus(t, "a wrong password", err, http.StatusUnauthorized)
 	}
 }
@@ -159,7 +160,7 @@ func actionsNotify(t *testing.T, l *journey) {
 	must[social.Post](t)(l.as(l.bob).Post(t.Context(), client.NewPost{Text: "thanks, @ada"}))
 	want := []string{"mention of 1", "reply of 1", "like of 2", "follow of 2"}
 	l.everywhere(t, l.ada, "ada is told", func(c *client.Client) bool {
-		page, err := c.Notifications(t.Context(), social.PageRequest{})
+		page, err := c.Notifications(t.Context(), social.PageRequest{}, client.NotificationOptions{})
 		return err == nil && page.Unread == 6 && slices.Equal(kinds(page), want)
 	})
 }
@@ -179,7 +180,8 @@ var errReceived = errors.New("heard")
 // is called when the stream is open.
 func (l *journey) receives(t *testing.T, text string, ready func()) {
 	t.Helper()
-	err := l.as(l.bob).Stream(t.Context(), []string{"home"}, l.event, func(e client.StreamEvent) error {
+	options := client.StreamOptions{Channels: []string{"home"}, After: l.event}
+	err := l.as(l.bob).Stream(t.Context(), options, func(e client.StreamEvent) error {
 		if e.ID != "" {
 			l.event = e.ID
 		}
@@ -233,7 +235,8 @@ func listsAreRead(t *testing.T, l *journey) {
 }
 
 func readMarksAreShared(t *testing.T, l *journey) {
-	page := must[client.NotificationPage](t)(l.as(l.ada).Notifications(t.Context(), social.PageRequest{Limit: 1}))
+	ada := l.as(l.ada)
+	page := testenv.Must(ada.Notifications(t.Context(), social.PageRequest{Limit: 1}, client.NotificationOptions{}))
 	done(t, l.as(l.ada).ReadNotifications(t.Context(), page.Items[0].ID))
 	l.everywhere(t, l.ada, "nothing is unread", func(c *client.Client) bool {
 		n, err := c.UnreadNotifications(t.Context())
@@ -261,7 +264,7 @@ func blocksHide(t *testing.T, l *journey) {
 			len(found.Items) == 0 && slices.Equal(postTexts(home.Items), []string{"hear, hear"})
 	})
 	l.everywhere(t, l.ada, "ada is told of bob alone", func(c *client.Client) bool {
-		page, err := c.Notifications(t.Context(), social.PageRequest{})
+		page, err := c.Notifications(t.Context(), social.PageRequest{}, client.NotificationOptions{})
 		return err == nil && slices.Equal(kinds(page), []string{"mention of 1", "like of 1", "follow of 1"})
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/node/client"
 	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
@@ -40,7 +41,7 @@ func TestRestoredClusterRepliesLikeOriginal(t *testing.T) {
 				if len(before) < 2000 {
 					s.T.Fatalf("only %d answers are compared", len(before))
 				}
-				if _, err := s.Operator().BackUp(s.T.Context(), file, false, nil); err != nil {
+				if _, err := s.Operator().BackUp(s.T.Context(), file, client.BackupOptions{}, nil); err != nil {
 					s.T.Fatal(err)
 				}
 

@@ -152,7 +152,7 @@ func TestAppWorksOnEveryNodeAndAfterOneStops(t *testing.T) {
 
 func aNameHasOneOwner(t *testing.T, nodes []config.Ready, bob *app) {
 	for i, n := range nodes {
-		u, err := bob.at(n).User(t.Context(), "@BOB")
+		u, err := bob.at(n).Account(t.Context(), "@BOB")
 		if err != nil || u.ID != bob.id || u.Username != "bob" {
 			t.Errorf("node %d: @BOB is %+v, %v", i, u, err)
 		}
@@ -183,7 +183,7 @@ func postsReachTheirAudience(t *testing.T, nodes []config.Ready, ada, bob, eve *
 		eve.sees(t, n, "@ada", nil, direct, public) // she does not follow ada
 		_, err := eve.at(n).GetPost(t.Context(), ids[1])
 		wantStatus(t, "a post that is not for eve", err, http.StatusNotFound)
-		_, err = bob.at(n).EditPost(t.Context(), ids[0], "mine")
+		_, err = bob.at(n).EditPost(t.Context(), ids[0], client.PostPatch{Text: "mine"})
 		wantStatus(t, "another's post", err, http.StatusForbidden)
 	}
 	if err := ada.at(nodes[1]).DeletePost(t.Context(), ids[2]); err != nil {
@@ -224,7 +224,7 @@ func idempotencyKeyPostsOnce(t *testing.T, nodes []config.Ready, eve *app) {
 
 func aSessionEndsEverywhere(t *testing.T, nodes []config.Ready) {
 	dan := newApp(t, nodes[0], "dan")
-	other, err := dan.at(nodes[1]).LogIn(t.Context(), "DAN", "a long password")
+	other, err := dan.at(nodes[1]).LogIn(t.Context(), client.Login{Username: "DAN", Password: "a long password"})
 	if err != nil {
 		t.Fatal(err)
 	}

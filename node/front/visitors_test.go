@@ -191,7 +191,8 @@ func TestMediaOfAMembersOnlyCommunityNeedsASignatureOrAToken(t *testing.T) {
 	hooks := bodyRecorder{make(chan string, 16)}
 	withConfigured(t, func(_ *config.Config, deps *node.Deps) { deps.Webhooks = hooks }, func(w *simcluster.Simulation) {
 		ctx, ada, bob := w.T.Context(), w.As("ada", 0), w.As("bob", 0)
-		cover := testenv.Must(w.As(simcluster.Operator, 0).SetCommunityPicture(ctx, largePicture())).Picture
+		operator := w.As(simcluster.Operator, 0)
+		cover := testenv.Must(operator.SetCommunityImage(ctx, client.CommunityPicture, largePicture())).Picture
 		logo := testenv.Must(w.Operator().SetCommunityImage(ctx, client.CommunityLogo, largePicture())).Logo
 		old, other := postPicture(w, "ada", "before"), postPicture(w, "ada", "another")
 		w.Succeeds(bob.CreateWebhook(ctx, client.NewWebhook{URL: "https://hooks.example/bob", Events: []string{"mention"}}))

@@ -31,6 +31,11 @@ var (
 	routesWithoutMethod = []string{"GET /docs", "GET /healthz", "GET /openapi.json"}
 	// methodsWithoutRoute read a backup, and pass its parts to other methods.
 	methodsWithoutRoute = []string{"CheckSecret", "RestoreAccount", "RestoreAll", "RestoreAndCount", "RestoreLost"}
+	// furtherMethods begin with the route of another method. They return another type, or go on to other requests.
+	furtherMethods = []string{
+		"SchedulePost", "SearchTags", "SearchUsers", "UsersByID",
+		"BackUp", "EachPartition", "RestoreFiles", "Work",
+	}
 	// routeChoices are the values of a first argument that selects the route.
 	routeChoices = map[string][]any{
 		"Document":             {social.Terms, social.PrivacyPolicy},
@@ -55,6 +60,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 	}
 	unspoken := maps.Clone(routes)
 	var spoken []string
+	methodOf := map[string]string{} // by route
 	for method := range reflect.TypeFor[*client.Client]().Methods() {
 		if takesContext := method.Type.NumIn() > 1 && method.Type.In(1) == contextType; !takesContext {
 			continue
@@ -71,6 +77,12 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 				for _, wrong := range slices.Concat(wrongParameters(op, r), wrongMembers(a, op, r)) {
 					t.Errorf("%s sends %s %s", method.Name, route, wrong)
 				}
+			}
+			if !slices.Contains(furtherMethods, method.Name) {
+				if twin := methodOf[route]; twin != "" {
+					t.Errorf("%s and %s both send %s; give one method an option instead", twin, method.Name, route)
+				}
+				methodOf[route] = method.Name
 			}
 			delete(unspoken, route)
 			spoken = append(spoken, fmt.Sprintln(method.Name, route))

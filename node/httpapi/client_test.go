@@ -44,7 +44,7 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			return got(err, s.ID == aliceID && s.Session.Token == aliceToken)
 		},
 		"LogIn": func() error {
-			s, err := c.LogIn(ctx, "alice", "correct horse")
+			s, err := c.LogIn(ctx, client.Login{Username: "alice", Password: "correct horse"})
 			return got(err, s.Token == aliceToken && s.User == alice)
 		},
 		"application keys": func() error {
@@ -62,7 +62,7 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 		},
 		"LogOut": func() error { return c.LogOut(ctx) },
 		"LogInAs": func() error {
-			_, err := c.LogInAs(ctx, client.Login{Username: "alice", Password: "correct horse", Device: "a phone"})
+			_, err := c.LogIn(ctx, client.Login{Username: "alice", Password: "correct horse", Device: "a phone"})
 			return got(err, w.refs[0] == "a phone")
 		},
 		"Renew": func() error { s, err := c.Renew(ctx); return got(err, s.Token == aliceToken) },
@@ -79,7 +79,6 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			a, err := c.Account(ctx, client.Me)
 			return got(err, a.ID == aliceID && w.refs[0] == aliceID)
 		},
-		"User": func() error { u, err := c.User(ctx, "@alice"); return got(err, u == alice) },
 		"Users": func() error {
 			p, err := c.Users(ctx, pageReq)
 			return got(err, len(p.Items) == 1 && p.Next == cursorOf("/v1/users", "", "more"))
@@ -99,7 +98,7 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			return got(err, j.State != "" && w.refs[0] == "ab"+madeAt.Format(time.DateOnly))
 		},
 		"StartExport": func() error {
-			j, err := c.StartExport(ctx, client.Me)
+			j, err := c.StartExport(ctx, client.Me, "")
 			return got(err, j.State != "" && w.refs[0] == aliceID)
 		},
 		"LoadExport": func() error {
@@ -108,16 +107,16 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			return got(err, file.String() == "{}\n" && w.refs[1] == postID)
 		},
 		"StartImport": func() error {
-			j, err := c.StartImport(ctx, client.Me, "mutes", strings.NewReader("@bob"))
+			j, err := c.StartImport(ctx, client.Me, "mutes", "", strings.NewReader("@bob"))
 			return got(err, j.Key == "mutes@bob")
 		},
 		"AddJob": func() error {
 			j, err := c.AddJob(ctx, "thumbnails", client.NewJob{Payload: json.RawMessage(`{"b":2}`), Key: "k", Once: "once"})
 			return got(err, string(j.Payload) == `{"b":2}` && j.MaxAttempts == 10 && j.Key == "konce" && w.refs[0] == "thumbnails")
 		},
-		"StartExportOnce": func() error { j, err := c.StartExportOnce(ctx, client.Me, "k"); return got(err, j.Key == "k") },
+		"StartExportOnce": func() error { j, err := c.StartExport(ctx, client.Me, "k"); return got(err, j.Key == "k") },
 		"StartImportOnce": func() error {
-			j, err := c.StartImportOnce(ctx, client.Me, "mutes", "k", strings.NewReader("@bob"))
+			j, err := c.StartImport(ctx, client.Me, "mutes", "k", strings.NewReader("@bob"))
 			return got(err, j.Key == "mutes@bobk")
 		},
 		"AddJobs": func() error {
@@ -178,7 +177,8 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 		},
 		"Bulk": func() error {
 			refused := social.BulkLine{}
-			done, err := c.With(client.WithToken(opToken)).Bulk(ctx, strings.NewReader("{}\n{}\n"), "a b", true, func(l social.BulkLine) { refused = l })
+			operator, options := c.With(client.WithToken(opToken)), client.BulkOptions{Source: "a b", IDs: true}
+			done, err := operator.Bulk(ctx, strings.NewReader("{}\n{}\n"), options, func(l social.BulkLine) { refused = l })
 			return got(err, done.Complete && refused.Line == 2 && w.refs[0] == "a b")
 		},
 		"Takeover": func() error {
@@ -206,10 +206,10 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 		"LogOutEverywhere": func() error { return c.LogOutEverywhere(ctx) },
 		"Export": func() error {
 			var b strings.Builder
-			return got(c.Export(ctx, "@alice", &b), b.String() == "{}\n")
+			return got(c.Export(ctx, "@alice", "", &b), b.String() == "{}\n")
 		},
 		"Import": func() error {
-			_, err := c.Import(ctx, "@alice", strings.NewReader("{}"))
+			_, err := c.Import(ctx, "@alice", "", strings.NewReader("{}"))
 			return err
 		},
 		"Follow":    func() error { return c.Follow(ctx, "@alice", "@bob") },
@@ -312,15 +312,18 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 		"ReadConversation": func() error {
 			return got(c.ReadConversation(ctx, postID, aliceID), slices.Equal(w.refs, []string{postID, aliceID}))
 		},
-		"Post":       func() error { p, err := c.Post(ctx, client.NewPost{Text: "x"}); return got(err, p.ID == postID) },
-		"GetPost":    func() error { p, err := c.GetPost(ctx, postID); return got(err, p.Text == hello.Text) },
-		"EditPost":   func() error { p, err := c.EditPost(ctx, postID, "y"); return got(err, p.ID == postID) },
+		"Post":    func() error { p, err := c.Post(ctx, client.NewPost{Text: "x"}); return got(err, p.ID == postID) },
+		"GetPost": func() error { p, err := c.GetPost(ctx, postID); return got(err, p.Text == hello.Text) },
+		"EditPost": func() error {
+			p, err := c.EditPost(ctx, postID, client.PostPatch{Text: "y"})
+			return got(err, p.ID == postID)
+		},
 		"DeletePost": func() error { return c.DeletePost(ctx, postID) },
 		"UserPosts":  func() error { p, err := c.UserPosts(ctx, "@alice", pageReq); return got(err, len(p.Items) == 1) },
 		"Like":       func() error { return c.Like(ctx, postID) },
 		"Unlike":     func() error { return c.Unlike(ctx, postID) },
 		"Likes":      func() error { p, err := c.Likes(ctx, postID, pageReq); return got(err, p.Items[0] == alice) },
-		"Repost":     func() error { return c.Repost(ctx, postID) },
+		"Repost":     func() error { return c.Repost(ctx, postID, "") },
 		"Unrepost":   func() error { return c.Unrepost(ctx, postID) },
 		"Reposts":    func() error { p, err := c.Reposts(ctx, postID, pageReq); return got(err, p.Items[0] == alice) },
 		"Thread": func() error {
@@ -331,7 +334,7 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			p, err := c.Quotes(ctx, postID, pageReq)
 			return got(errors.Join(err, c.SetQuotePolicy(ctx, postID, social.QuoteNobody), c.RevokeQuote(ctx, postID, aliceID)), p.Next != "")
 		},
-		"RepostAs": func() error { return c.RepostAs(ctx, postID, social.Followers) },
+		"RepostAs": func() error { return c.Repost(ctx, postID, social.Followers) },
 		"PostHistory": func() error {
 			p, err := c.PostHistory(ctx, postID, pageReq)
 			return got(err, p.Items[0] == social.PostVersion{Text: "first", At: madeAt})
@@ -340,9 +343,12 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			m, err := c.Upload(ctx, strings.NewReader("f"), "a cat & a dog")
 			return got(err, m.URL == "f" && m.Description == "a cat & a dog")
 		},
-		"Media":         func() error { m, err := c.Media(ctx, postID); return got(err, m.ID == postID) },
-		"DescribeMedia": func() error { m, err := c.DescribeMedia(ctx, postID, "x"); return got(err, m.Description == "x") },
-		"DeleteMedia":   func() error { return c.DeleteMedia(ctx, postID) },
+		"Media": func() error { m, err := c.Media(ctx, postID); return got(err, m.ID == postID) },
+		"DescribeMedia": func() error {
+			m, err := c.UpdateMedia(ctx, postID, client.MediaChange{Description: new("x")})
+			return got(err, m.Description == "x")
+		},
+		"DeleteMedia": func() error { return c.DeleteMedia(ctx, postID) },
 		"LoadMedia": func() error {
 			var b strings.Builder
 			return got(c.LoadMedia(ctx, social.MediaURL(postID, true), &b), b.String() == "preview")
@@ -376,8 +382,9 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 		"the community": func() error {
 			a, err1 := c.Community(ctx)
 			b, err2 := c.DescribeCommunity(ctx, social.CommunityPatch{Name: new("Tea")})
-			d, err3 := c.SetCommunityPicture(ctx, strings.NewReader("f"))
-			return got(errors.Join(err1, err2, err3, c.RemoveCommunityPicture(ctx)), a.Name+b.Name+d.Name == "TeaTeaTea")
+			d, err3 := c.SetCommunityImage(ctx, client.CommunityPicture, strings.NewReader("f"))
+			err4 := c.RemoveCommunityImage(ctx, client.CommunityPicture)
+			return got(errors.Join(err1, err2, err3, err4), a.Name+b.Name+d.Name == "TeaTeaTea")
 		},
 		"the terms and the privacy policy": func() error {
 			a, err1 := c.Document(ctx, client.Terms)
@@ -400,8 +407,8 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			return got(errors.Join(err1, err2), a == b && a.Visibility == social.Unlisted)
 		},
 		"the latest likes and bookmarks": func() error {
-			likes, err1 := c.LatestLiked(ctx, pageReq)
-			bookmarks, err2 := c.LatestBookmarks(ctx, pageReq)
+			likes, err1 := c.Liked(ctx, pageReq, client.SavedOptions{LatestFirst: true})
+			bookmarks, err2 := c.Bookmarks(ctx, pageReq, client.SavedOptions{LatestFirst: true})
 			return got(errors.Join(err1, err2), likes.Next == cursorOf("/v1/likes", "", "like") && bookmarks.Next == cursorOf("/v1/bookmarks", "", "bookmark"))
 		},
 		"RemoveAvatar": func() error { return c.RemoveAvatar(ctx, "@alice") },
@@ -439,7 +446,7 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 		"Health":                   func() error { h, err := c.Health(ctx); return got(err, h.Status == client.HealthOK) },
 		"Locate":                   func() error { l, err := c.Locate(ctx, "@a b&c"); return got(err, l.Key == "@a b&c") },
 		"Status":                   func() error { o, err := c.Status(ctx); return got(err, o.Node == "node-a") },
-		"Ready":                    func() error { return c.Ready(ctx) },
+		"Ready":                    func() error { return c.Ready(ctx, client.ReadyOptions{}) },
 		"CancelLeave": func() error {
 			d, err := c.With(client.WithToken(opToken)).CancelLeave(ctx)
 			return got(err, d.State == "active")
@@ -454,11 +461,11 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			return got(err, d.State == "leaving")
 		},
 		"Forget": func() error {
-			d, err := c.With(client.WithToken(opToken)).Forget(ctx, "a b/c")
+			d, err := c.With(client.WithToken(opToken)).Forget(ctx, "a b/c", client.RemovalOptions{})
 			return got(err, d.Node == "a b/c")
 		},
 		"RevokeNode": func() error {
-			d, err := c.With(client.WithToken(opToken)).RevokeNode(ctx, "a b/c")
+			d, err := c.With(client.WithToken(opToken)).RevokeNode(ctx, "a b/c", client.RemovalOptions{})
 			return got(err, d.Node == "a b/c")
 		},
 		"Secret": func() error {
@@ -524,7 +531,7 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			return got(err, reflect.DeepEqual(w.changes, ch))
 		},
 		"CutOff": func() error { return c.With(client.WithToken(opToken)).CutOff(ctx, "node-b") },
-		"Block":  func() error { return c.With(client.WithToken(opToken)).Block(ctx, "node-b") },
+		"Block":  func() error { return c.With(client.WithToken(opToken)).CutOff(ctx, "node-b") },
 	} {
 		if err := call(); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -576,7 +583,7 @@ func TestClientReturnsProblemErrors(t *testing.T) {
 	t.Parallel()
 	c, w := serve(t, nil)
 	w.onCall = func(context.Context) error { return social.InvalidField("username", "is taken") }
-	_, err := c.User(t.Context(), "@alice")
+	_, err := c.Account(t.Context(), "@alice")
 	var p *client.Problem
 	if !errors.As(err, &p) || p.Status != 422 || p.Field != "username" || client.StatusOf(err) != 422 {
 		t.Fatalf("got %v", err)
@@ -585,7 +592,7 @@ func TestClientReturnsProblemErrors(t *testing.T) {
 		t.Errorf("%q, want %q", err, want)
 	}
 	w.onCall = func(context.Context) error { return social.Errorf(social.Unavailable, "away") }
-	if _, err = c.User(t.Context(), "@alice"); !errors.As(err, &p) || p.RetryAfter == 0 {
+	if _, err = c.Account(t.Context(), "@alice"); !errors.As(err, &p) || p.RetryAfter == 0 {
 		t.Errorf("no advice on when to try again in %#v", err)
 	}
 }

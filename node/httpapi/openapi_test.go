@@ -244,7 +244,7 @@ var bodies = map[string]any{
 	"create-content-filter": social.NewContentFilter{Title: "spoilers", Contexts: []social.FilterContext{social.InHome}},
 	"update-content-filter": social.ContentFilterPatch{},
 	"update-emoji":          social.EmojiPatch{Hidden: new(true)},
-	"describe-media":        client.MediaPatch{Description: "a cat"},
+	"describe-media":        client.MediaChange{Description: new("a cat")},
 }
 
 func TestEveryDocumentedRouteAnswersAsDocumented(t *testing.T) {

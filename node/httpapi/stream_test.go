@@ -97,7 +97,8 @@ func TestAStreamIsServedAsEvents(t *testing.T) {
 	c := client.New(s.URL, client.WithToken(aliceToken))
 	defer c.Close()
 	var got []client.StreamEvent
-	err := c.Stream(t.Context(), []string{"public", "channel:news"}, "7", func(e client.StreamEvent) error {
+	options := client.StreamOptions{Channels: []string{"public", "channel:news"}, After: sealedFor(eventOf, "7")}
+	err := c.Stream(t.Context(), options, func(e client.StreamEvent) error {
 		got = append(got, e)
 		return nil
 	})

@@ -117,7 +117,7 @@ func populate(t *testing.T, s realnode.Cluster) (people []person, deleted []stri
 		must(err)
 		switch n % 4 {
 		case 0:
-			_, err = as(n%5).EditPost(t.Context(), post.ID, "edited")
+			_, err = as(n%5).EditPost(t.Context(), post.ID, client.PostPatch{Text: "edited"})
 		case 1:
 			err = as(n%5).DeletePost(t.Context(), post.ID)
 			deleted = append(deleted, post.ID)
@@ -207,7 +207,7 @@ func TestABackupUnderLoadRestoresIntoClustersOfOtherSizes(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	summary, err := operatorAt(t, old, 2).BackUp(t.Context(), f, false, nil)
+	summary, err := operatorAt(t, old, 2).BackUp(t.Context(), f, client.BackupOptions{}, nil)
 	stop()
 	if err != nil {
 		t.Fatal(err)
@@ -232,7 +232,8 @@ func TestABackupUnderLoadRestoresIntoClustersOfOtherSizes(t *testing.T) {
 			for i := range fresh.Nodes {
 				awaitSocialState(t, operatorAt(t, fresh, i), people, deleted, wanted)
 			}
-			session, err := operatorAt(t, fresh, size.nodes-1).LogIn(t.Context(), "user_3", "a long password")
+			login := client.Login{Username: "user_3", Password: "a long password"}
+			session, err := operatorAt(t, fresh, size.nodes-1).LogIn(t.Context(), login)
 			if err != nil || session.User.Username != "user_3" {
 				t.Errorf("logging in with the old password: %+v, %v", session, err)
 			}

@@ -38,7 +38,7 @@ func loseOwnersOf(s *simcluster.Simulation, slot store.Slot) (owners []int) {
 			s.Expect(http.StatusConflict, 0, simcluster.TheOperator(), "POST", path+name, nil, nil)
 		}
 		s.Expect(http.StatusConflict, 0, simcluster.TheOperator(), "POST", "/v1/cluster/start-empty", nil, nil)
-		_, err := s.Operator().ForgetWithLoss(s.T.Context(), name)
+		_, err := s.Operator().Forget(s.T.Context(), name, client.RemovalOptions{AcceptLoss: true})
 		s.Succeeds(err)
 	}
 	time.Sleep(time.Minute)

@@ -87,7 +87,7 @@ func (l *loss) RoundTrip(r *http.Request) (*http.Response, error) {
 func (l *loss) backUp() {
 	l.Settle()
 	api := l.Operator().At("http://node-a:7400").With(client.WithHTTPClient(&http.Client{Transport: l}))
-	l.Succeeds(api.BackUp(l.T.Context(), l.backup, false, nil))
+	l.Succeeds(api.BackUp(l.T.Context(), l.backup, client.BackupOptions{}, nil))
 	time.Sleep(time.Second)
 }
 

@@ -192,7 +192,8 @@ func TestABackupThatUsesNewFeaturesIsRestoredOnlyAfterFinalizing(t *testing.T) {
 	run(t, upgraded, func(c *cluster) {
 		c.Join("ann")
 		c.Succeeds(c.As("ann", 0).Bookmark(c.T.Context(), c.PostText("ann", 0, "hello")))
-		must(c.Operator().With(client.WithHTTPClient(&http.Client{Transport: c})).At("http://node-a:7400").BackUp(c.T.Context(), file, false, nil))
+		operator := c.Operator().With(client.WithHTTPClient(&http.Client{Transport: c})).At("http://node-a:7400")
+		must(operator.BackUp(c.T.Context(), file, client.BackupOptions{}, nil))
 	})
 	run(t, holding, func(c *cluster) {
 		for _, want := range []int{http.StatusConflict, 0} {

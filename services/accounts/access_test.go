@@ -18,7 +18,7 @@ import (
 func resetPassword(w *simcluster.Simulation, node int) {
 	ctx := w.T.Context()
 	w.Succeeds(w.As(simcluster.Visitor, node).ResetPassword(ctx, testenv.Must(w.As("mia", node).GiveResetCode(ctx, "@ada", false)).Code, simcluster.Password))
-	w.Tokens["ada"] = testenv.Must(w.As(simcluster.Visitor, node).LogIn(ctx, "ada", simcluster.Password)).Token
+	w.Tokens["ada"] = testenv.Must(w.OpenSession(node, "ada", simcluster.Password)).Token
 }
 
 // accessOf reads ada's list one entry at a time.
@@ -144,7 +144,7 @@ func TestEveryChangeOfCredentialsIsMailedToThePreviousAddress(t *testing.T) {
 		told("new@example.org", "A moderator has created a link")
 		w.Succeeds(w.As(simcluster.Visitor, 0).ResetPassword(ctx, code, simcluster.Password))
 		told("new@example.org", "password was reset")
-		w.Tokens["ada"] = testenv.Must(w.As(simcluster.Visitor, 0).LogIn(ctx, "ada", simcluster.Password)).Token
+		w.Tokens["ada"] = testenv.Must(w.OpenSession(0, "ada", simcluster.Password)).Token
 		w.Succeeds(w.As("ada", 0).SetEmail(ctx, "", simcluster.Password))
 		told("new@example.org", "was removed")
 	})

@@ -109,7 +109,7 @@ func TestTheFirstLoginOfAnApplicationsUserCreatesTheAccountAndLaterOnesFindIt(t 
 		w.Succeeds(zoe.UpdateUser(ctx, client.Me, client.UserPatch{Username: new("zed")}))
 		w.Equal("zed", w.session(2, "7", "zoe").User.Username)
 		w.Equal("runners", testenv.Must(zoe.LogIns(ctx, social.PageRequest{})).Items[0].Device)
-		w.Refused(401, "wrong")(w.As(simcluster.Visitor, 0).LogIn(ctx, "zed", simcluster.Password))
+		w.Refused(401, "wrong")(w.OpenSession(0, "zed", simcluster.Password))
 	})
 }
 
@@ -156,10 +156,10 @@ func TestFiveFirstLoginsAtOnceAllGetOneAccount(t *testing.T) {
 				w.Equal(made.ID, s.User.ID)
 				w.everywhere(200, s.Token)
 				if name(i) != made.Username { // it is free again
-					w.Refused(404, "")(w.As("ada", 0).User(w.T.Context(), "@"+name(i)))
+					w.Refused(404, "")(w.As("ada", 0).Account(w.T.Context(), "@"+name(i)))
 				}
 			}
-			w.Equal(made.ID, testenv.Must(w.As("ada", 0).User(w.T.Context(), "@"+made.Username)).ID)
+			w.Equal(made.ID, testenv.Must(w.As("ada", 0).Account(w.T.Context(), "@"+made.Username)).ID)
 		}
 		w.Settle()
 		members := testenv.Must(w.As("ada", 0).Users(w.T.Context(), social.PageRequest{Limit: social.MaxPage}))
@@ -192,15 +192,15 @@ func TestAfterASplitAnApplicationsUserLogsInToTheOlderOfTwoAccounts(t *testing.T
 			u := w.session(i, "7", "zoe").User
 			w.Equal(older.User.ID+" zoe", u.ID, u.Username)
 		}
-		renamed := testenv.Must(w.holding(newer.Token, 0).User(ctx, client.Me))
+		renamed := testenv.Must(w.holding(newer.Token, 0).Account(ctx, client.Me))
 		w.Equal("true", strings.HasPrefix(renamed.Username, "zoe_"))
 
 		w.Succeeds(w.at(0).LogOutApplicationUser(ctx, "7"))
 		w.everywhere(401, older.Token)
 		w.everywhere(401, newer.Token)
 		w.Succeeds(w.at(0).DeleteApplicationUser(ctx, "7"))
-		w.Refused(404, "")(w.As("ada", 0).User(ctx, older.User.ID))
-		w.Refused(404, "")(w.As("ada", 0).User(ctx, newer.User.ID))
+		w.Refused(404, "")(w.As("ada", 0).Account(ctx, older.User.ID))
+		w.Refused(404, "")(w.As("ada", 0).Account(ctx, newer.User.ID))
 	})
 }
 
@@ -228,7 +228,7 @@ func TestANodeThatCannotReachAUsersAccountCreatesNoOther(t *testing.T) {
 func TestAnApplicationReachesOnlyTheAccountsThatItCreated(t *testing.T) {
 	withBackend(t, func(w backend) {
 		ctx, zoe := w.T.Context(), w.session(0, "7", "zoe")
-		ada := testenv.Must(w.As("ada", 0).User(ctx, client.Me))
+		ada := testenv.Must(w.As("ada", 0).Account(ctx, client.Me))
 		for _, id := range []string{"ada", "@ada", ada.ID} {
 			w.Refused(409, "username")(w.logIn(1, id, "ada"))
 			w.Refused(404, "external_id")(w.at(2).LogOutApplicationUser(ctx, id))
@@ -471,7 +471,7 @@ func TestARestoredAccountIsItsApplicationsAgainUnlessTheUserHasAnother(t *testin
 		defer backup.Close()
 		operator := client.New("http://"+string(w.Nodes[0].Name), client.WithToken(w.Tokens["operator"]),
 			client.WithHTTPClient(&http.Client{Transport: c}))
-		w.Succeeds(operator.BackUp(ctx, backup, false, nil))
+		w.Succeeds(operator.BackUp(ctx, backup, client.BackupOptions{}, nil))
 		w.Succeeds(errors.Join(w.at(0).DeleteApplicationUser(ctx, "7"), w.at(0).DeleteApplicationUser(ctx, "8")))
 		w.SkipTime(time.Minute)
 		newer := w.session(0, "8", "newer")

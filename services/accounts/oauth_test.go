@@ -81,7 +81,7 @@ func (a oauthApp) ownToken() string {
 
 func TestClientCannotBypassPasswordGuessLimit(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
-		app, ctx := registerOAuthApp(w), w.T.Context()
+		app := registerOAuthApp(w)
 		eve := app.token(app.ownToken(), "/api/v1/accounts", "username", "eve", "email", "eve@example.org", "password", simcluster.Password, "agreement", "true")
 		w.Settle()
 		routes := []func(node int, token, name, password string) int{
@@ -92,7 +92,7 @@ func TestClientCannotBypassPasswordGuessLimit(t *testing.T) {
 				return app.post(node, token, "/oauth/authorize", nil, "response_type", "code", "redirect_uri", oauthRedirect, "username", name, "password", password).Code
 			},
 			func(node int, _, name, password string) int {
-				return client.StatusOf(simcluster.ErrorOf(w.As(simcluster.Visitor, node).LogIn(ctx, name, password)))
+				return client.StatusOf(simcluster.ErrorOf(w.OpenSession(node, name, password)))
 			},
 		}
 		tokens := []string{"", eve, w.Tokens["ada"], w.Tokens["bob"], w.Tokens["mia"], "no token", ""}
@@ -119,10 +119,15 @@ func TestLoginsWorkAndGuessesAreLimitedWhicheverNodeIsDown(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		for down := 1; down < len(w.Nodes); down++ {
 			w.Crash(down)
-			w.Succeeds(w.As(simcluster.Visitor, 0).LogIn(w.T.Context(), "ada", simcluster.Password))
+			w.Succeeds(w.OpenSession(0, "ada", simcluster.Password))
 			name, checked := fmt.Sprint("nobody", down), 0
 			for i := range 20 {
-				if up := i % len(w.Nodes); up != down && client.StatusOf(simcluster.ErrorOf(w.As(simcluster.Visitor, up).LogIn(w.T.Context(), name, simcluster.Password))) != http.StatusTooManyRequests {
+				up := i % len(w.Nodes)
+				if up == down {
+					continue
+				}
+				_, err := w.OpenSession(up, name, simcluster.Password)
+				if client.StatusOf(err) != http.StatusTooManyRequests {
 					checked++
 				}
 			}
@@ -188,7 +193,7 @@ func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 		w.Join("eve", "dan")
 		act := func(name, path string) { sendForm(w, 0, w.Tokens[name], "POST", "/api/v1/"+path, new(any)) }
 		account := func(name string) string {
-			return "accounts/" + testenv.Must(w.As(simcluster.Visitor, 0).User(ctx, "@"+name)).ID
+			return "accounts/" + testenv.Must(w.As(simcluster.Visitor, 0).Account(ctx, "@"+name)).ID
 		}
 		lists := func(viewer, path, want string) {
 			w.T.Helper()

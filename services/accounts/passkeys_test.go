@@ -48,8 +48,10 @@ func TestAPasskeyLogsInOnAnyNodeAndEachStepWorksOnce(t *testing.T) {
 		answer := key.Get(testenv.Must(visitor.PasskeyChallenge(ctx, alone)))
 		w.Equal("1", successes(w, func(c *client.Client) error { return simcluster.ErrorOf(c.PasskeyTicket(ctx, answer)) }))
 		ticket := testenv.Must(useKey(w, key, alone))
-		w.Refused(401, "")(visitor.LogIn(ctx, "bob", ticket.Ticket))
-		w.Equal("1", successes(w, func(c *client.Client) error { return simcluster.ErrorOf(c.LogIn(ctx, ticket.Username, ticket.Ticket)) }))
+		w.Refused(401, "")(visitor.LogIn(ctx, client.Login{Username: "bob", Password: ticket.Ticket}))
+		w.Equal("1", successes(w, func(c *client.Client) error {
+			return simcluster.ErrorOf(c.LogIn(ctx, client.Login{Username: ticket.Username, Password: ticket.Ticket}))
+		}))
 
 		phished, unverified := *key, *key
 		phished.Origin, unverified.VerifiesUser = "https://elsewhere.example", false
@@ -59,11 +61,11 @@ func TestAPasskeyLogsInOnAnyNodeAndEachStepWorksOnce(t *testing.T) {
 		answer, ticket = key.Get(testenv.Must(visitor.PasskeyChallenge(ctx, alone))), testenv.Must(useKey(w, key, alone))
 		w.SkipTime(11 * time.Minute)
 		w.Refused(401, "expired")(w.As(simcluster.Visitor, 0).PasskeyTicket(ctx, answer))
-		w.Refused(401, "")(w.As(simcluster.Visitor, 0).LogIn(ctx, "ada", ticket.Ticket))
+		w.Refused(401, "")(w.As(simcluster.Visitor, 0).LogIn(ctx, client.Login{Username: "ada", Password: ticket.Ticket}))
 
 		w.Succeeds(w.As("ada", 0).RemovePasskey(ctx, added.ID, testenv.Must(useKey(w, key, alone)).Ticket))
 		w.Refused(401, "credential")(useKey(w, key, alone))
-		w.Succeeds(w.As(simcluster.Visitor, 0).LogIn(ctx, "ada", simcluster.Password))
+		w.Succeeds(w.As(simcluster.Visitor, 0).LogIn(ctx, client.Login{Username: "ada", Password: simcluster.Password}))
 	})
 }
 
@@ -71,7 +73,7 @@ func TestASecurityKeyIsOnlyASecondFactor(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		ctx, visitor, first := w.T.Context(), w.As(simcluster.Visitor, 0), client.FirstFactor{Username: "ada", Password: simcluster.Password}
 		logIn := func(code string) (social.Session, error) {
-			return visitor.LogInAs(ctx, client.Login{Username: "ada", Password: simcluster.Password, Code: code})
+			return visitor.LogIn(ctx, client.Login{Username: "ada", Password: simcluster.Password, Code: code})
 		}
 		key, added := addKey(w, "ada", false)
 		other, _ := addKey(w, "bob", true)
@@ -79,7 +81,7 @@ func TestASecurityKeyIsOnlyASecondFactor(t *testing.T) {
 		w.Refused(401, "")(visitor.PasskeyChallenge(ctx, client.FirstFactor{Username: "ada", Password: "a wrong password"}))
 		w.Refused(401, "credential")(useKey(w, other, first))
 		ticket := testenv.Must(useKey(w, key, first)).Ticket
-		w.Refused(401, "")(visitor.LogIn(ctx, "ada", ticket))
+		w.Refused(401, "")(visitor.LogIn(ctx, client.Login{Username: "ada", Password: ticket}))
 		w.Succeeds(logIn(ticket))
 		w.Refused(401, "")(logIn(ticket))
 		w.Succeeds(logIn(added.RecoveryCodes[0]))
@@ -95,11 +97,11 @@ func TestAfterAResetAPasskeyNoLongerReplacesThePassword(t *testing.T) {
 		key, _ := addKey(w, "ada", true)
 		earlier := testenv.Must(useKey(w, key, client.FirstFactor{}))
 		reset(false)
-		w.Refused(401, "")(visitor.LogIn(ctx, "ada", earlier.Ticket))
+		w.Refused(401, "")(visitor.LogIn(ctx, client.Login{Username: "ada", Password: earlier.Ticket}))
 		w.Refused(401, "credential")(useKey(w, key, client.FirstFactor{}))
-		w.Refused(401, "code")(visitor.LogIn(ctx, "ada", simcluster.Password))
+		w.Refused(401, "code")(visitor.LogIn(ctx, client.Login{Username: "ada", Password: simcluster.Password}))
 		reset(true)
-		w.Succeeds(visitor.LogIn(ctx, "ada", simcluster.Password))
+		w.Succeeds(visitor.LogIn(ctx, client.Login{Username: "ada", Password: simcluster.Password}))
 	})
 }
 

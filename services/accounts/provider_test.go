@@ -123,7 +123,7 @@ func TestOnlyARecentAuthenticationConfirms(t *testing.T) {
 			result := testenv.Must(w.finish(again, token, nil))
 			_, err := w.As("ada", 3).PasskeyOptions(w.T.Context(), result.Ticket)
 			w.Equal(fmt.Sprint(result.Confirms), err == nil)
-			w.Succeeds(w.visitor.LogIn(w.T.Context(), "ada", result.Ticket))
+			w.Succeeds(w.visitor.LogIn(w.T.Context(), client.Login{Username: "ada", Password: result.Ticket}))
 			return result.Confirms
 		}
 		const unknown = -1
@@ -324,7 +324,7 @@ func TestEverySignUpModeCanBeCompletedWithoutOptionalClaims(t *testing.T) {
 				w.Succeeds(w.Operator().Moderate(ctx, social.NewAction{Action: social.ActApprove, User: made.User.ID}))
 			}
 			w.Settle()
-			w.Succeeds(w.visitor.LogIn(ctx, in.Username, w.signOn(in.Username).Ticket))
+			w.Succeeds(w.visitor.LogIn(ctx, client.Login{Username: in.Username, Password: w.signOn(in.Username).Ticket}))
 		}
 	})
 }
@@ -350,7 +350,7 @@ func TestAMistypedAddressCanBeCorrectedBeforeTheFirstLogin(t *testing.T) {
 			w.Succeeds(w.visitor.ConfirmEmail(ctx, corrected[i].Code))
 		}
 		for name, secret := range owners {
-			w.Tokens[name] = testenv.Must(w.visitor.LogIn(ctx, name, secret)).Token
+			w.Tokens[name] = testenv.Must(w.visitor.LogIn(ctx, client.Login{Username: name, Password: secret})).Token
 			w.Equal(name+"@example.org", testenv.Must(w.As(name, 0).Security(ctx)).Email)
 		}
 	})
@@ -369,9 +369,9 @@ func TestACorrectedAddressThatNeedsApprovalEntersTheQueue(t *testing.T) {
 			w.Succeeds(w.visitor.CorrectEmail(ctx, address, owner))
 		}
 		w.Succeeds(w.visitor.ConfirmEmail(ctx, w.Mailed()[0].Code))
-		w.Refused(403, "approval")(w.visitor.LogIn(ctx, "bob", owner.Password))
+		w.Refused(403, "approval")(w.visitor.LogIn(ctx, client.Login{Username: "bob", Password: owner.Password}))
 		w.Succeeds(w.Operator().Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@bob"}))
-		w.Succeeds(w.visitor.LogIn(ctx, "bob", owner.Password))
+		w.Succeeds(w.visitor.LogIn(ctx, client.Login{Username: "bob", Password: owner.Password}))
 	})
 }
 
@@ -458,7 +458,7 @@ func TestARestoreLeavesAPersonsLoginsWithTheNewerAccount(t *testing.T) {
 		w.Settle()
 		operator := client.New("http://"+string(w.Nodes[0].Name), client.WithToken(w.Tokens["operator"]),
 			client.WithHTTPClient(&http.Client{Transport: w}))
-		w.Succeeds(operator.BackUp(ctx, backup, false, nil))
+		w.Succeeds(operator.BackUp(ctx, backup, client.BackupOptions{}, nil))
 		w.Succeeds(w.As("ada", 0).DeleteUser(ctx, client.Me))
 		time.Sleep(time.Minute)
 		w.Succeeds(w.signUp(w.signOn("1"), client.ExternalSignUp{Username: "newer"}))

@@ -45,7 +45,7 @@ func TestPasswordResetUsesCodeSentToConfirmedAddress(t *testing.T) {
 			noCode(w.As(simcluster.Visitor, 2).ResetPassword(ctx, l.Code, "a third password"))
 		}
 		w.Refused(401, "")(ada.CurrentSession(ctx))
-		w.Tokens["ada"] = testenv.Must(anybody.LogIn(ctx, "ada", "another password")).Token
+		w.Tokens["ada"] = testenv.Must(anybody.LogIn(ctx, client.Login{Username: "ada", Password: "another password"})).Token
 		w.Mailed() // the alert
 
 		ask(client.LostPassword{Username: "ada@example.org"})
@@ -68,7 +68,8 @@ func TestSecondFactorIsRequiredAndSingleUse(t *testing.T) {
 		ctx, signUp := w.T.Context(), client.SignUp{Username: "eve", Password: simcluster.Password, Key: "k"}
 		w.Tokens["eve"] = testenv.Must(w.As(simcluster.Visitor, 0).SignUp(ctx, signUp)).Session.Token
 		logIn := func(node int, code string) error {
-			s, err := w.As(simcluster.Visitor, node).LogInAs(ctx, client.Login{Username: "eve", Password: simcluster.Password, Code: code})
+			login := client.Login{Username: "eve", Password: simcluster.Password, Code: code}
+			s, err := w.As(simcluster.Visitor, node).LogIn(ctx, login)
 			if err == nil {
 				w.Tokens["eve"] = s.Token
 			}
@@ -118,7 +119,7 @@ func TestCodeGuessesAreCountedAcrossNodes(t *testing.T) {
 			statuses := map[int]int{}
 			for i := range 50 {
 				wg.Go(func() {
-					_, err := w.As(simcluster.Visitor, i%5).LogInAs(ctx, client.Login{Username: "@ada", Password: password, Code: code})
+					_, err := w.As(simcluster.Visitor, i%5).LogIn(ctx, client.Login{Username: "@ada", Password: password, Code: code})
 					mu.Lock()
 					defer mu.Unlock()
 					statuses[client.StatusOf(err)]++

@@ -54,7 +54,7 @@ func TestSingleSignOnLinksByIssuerAndSubjectAlone(t *testing.T) {
 			return simcluster.ErrorOf(c.SignUpExternally(ctx, client.ExternalSignUp{Identity: first.Identity, Username: fmt.Sprint("ada", names.Add(1))}))
 		}))
 		again := w.signOn("ada")
-		w.Succeeds(w.visitor.LogIn(ctx, again.Username, again.Ticket))
+		w.Succeeds(w.visitor.LogIn(ctx, client.Login{Username: again.Username, Password: again.Ticket}))
 		w.Equal("", w.signOn("ada+2").Ticket+w.signOn("bob").Ticket)
 
 		callback := w.callback("ada")
@@ -71,7 +71,7 @@ func TestSingleSignOnCanBeTheOnlyWayAndSessionsOutlastTheProvider(t *testing.T) 
 		w.provider.Only, w.provider.ClientSecret = true, ""
 		w.Succeeds(w.Operator().SetProvider(ctx, w.provider.Provider))
 		w.Settle()
-		w.Refused(403, "Campus")(w.visitor.LogIn(ctx, "bob", simcluster.Password))
+		w.Refused(403, "Campus")(w.visitor.LogIn(ctx, client.Login{Username: "bob", Password: simcluster.Password}))
 		w.Refused(403, "Campus")(w.visitor.SignUp(ctx, client.SignUp{Username: "new", Password: simcluster.Password}))
 		link := func(person, password string) (social.Session, error) {
 			return w.visitor.LinkIdentity(ctx, client.NewIdentityLink{Identity: w.signOn(person).Identity, Credentials: social.Credentials{Username: "bob", Password: password}})
@@ -79,7 +79,8 @@ func TestSingleSignOnCanBeTheOnlyWayAndSessionsOutlastTheProvider(t *testing.T) 
 		w.Refused(401, "")(link("robert", "a wrong password"))
 		w.Succeeds(link("robert", simcluster.Password))
 		w.Refused(409, "another single sign-on")(link("bob", simcluster.Password))
-		w.Tokens["bob"] = testenv.Must(w.visitor.LogIn(ctx, "bob", w.signOn("robert").Ticket)).Token
+		login := client.Login{Username: "bob", Password: w.signOn("robert").Ticket}
+		w.Tokens["bob"] = testenv.Must(w.visitor.LogIn(ctx, login)).Token
 
 		callback := w.callback("robert")
 		w.provider.Stop()
@@ -87,7 +88,7 @@ func TestSingleSignOnCanBeTheOnlyWayAndSessionsOutlastTheProvider(t *testing.T) 
 		w.Refused(503, "Campus is not working")(w.visitor.FinishSignOn(ctx, callback))
 		w.PostText("bob", 0, "Still here")
 		w.Succeeds(w.Operator().RemoveProvider(ctx))
-		w.Succeeds(w.visitor.LogIn(ctx, "bob", simcluster.Password))
+		w.Succeeds(w.visitor.LogIn(ctx, client.Login{Username: "bob", Password: simcluster.Password}))
 	})
 }
 
@@ -116,9 +117,9 @@ func TestANodeThatCannotReadTheRulesForLoggingInOpensNothing(t *testing.T) {
 		w.Settle()
 
 		visitor := w.As(simcluster.Visitor, at)
-		w.Refused(503, "")(visitor.LogIn(ctx, linked.Username, linked.Password))
+		w.Refused(503, "")(visitor.LogIn(ctx, client.Login{Username: linked.Username, Password: linked.Password}))
 		w.Refused(503, "")(visitor.BeginSignOn(ctx, false))
 		w.Refused(503, "")(w.As(moderator, at).AuditLogOf(ctx, "@"+linked.Username, social.PageRequest{}))
-		w.Succeeds(visitor.LogIn(ctx, moderator, simcluster.Password))
+		w.Succeeds(visitor.LogIn(ctx, client.Login{Username: moderator, Password: simcluster.Password}))
 	})
 }

@@ -43,8 +43,8 @@ func TestImageWithContentWarningIsSensitive(t *testing.T) {
 		w.Equal("true", testenv.Must(c.Post(ctx, client.NewPost{Media: picture(), ContentWarning: "food"})).Sensitive)
 		bare, warned := testenv.Must(c.Post(ctx, client.NewPost{Media: picture()})), testenv.Must(c.Post(ctx, client.NewPost{Text: "x", ContentWarning: "food"}))
 		w.Equal("false false", bare.Sensitive, warned.Sensitive)
-		w.Succeeds(c.RevisePost(ctx, bare.ID, client.PostPatch{ContentWarning: new("food"), Sensitive: new(false)}))
-		w.Succeeds(c.RevisePost(ctx, warned.ID, client.PostPatch{Media: new(picture())}))
+		w.Succeeds(c.EditPost(ctx, bare.ID, client.PostPatch{ContentWarning: new("food"), Sensitive: new(false)}))
+		w.Succeeds(c.EditPost(ctx, warned.ID, client.PostPatch{Media: new(picture())}))
 		w.Equal("true true", testenv.Must(c.GetPost(ctx, bare.ID)).Sensitive, testenv.Must(c.GetPost(ctx, warned.ID)).Sensitive)
 	})
 }
@@ -56,11 +56,14 @@ func TestRecipientOfFollowersOnlyPostIsNotifiedOfPostAndDeletion(t *testing.T) {
 		now := testenv.Must(ada.Post(ctx, client.NewPost{Text: "now", Visibility: social.Followers, To: []string{"@bob"}}))
 		w.Succeeds(ada.SchedulePost(ctx, client.NewPost{Text: "later, @bob@node", Visibility: social.Followers, ToMentions: true}, time.Now().Add(time.Second)))
 		w.Settle()
-		w.Equal("2 2 0", len(testenv.Must(bob.Notifications(ctx, social.PageRequest{})).Items), len(testenv.Must(bob.Mentions(ctx, social.PageRequest{})).Items), len(testenv.Must(bob.Home(ctx, social.PageRequest{})).Items))
+		notified := testenv.Must(bob.Notifications(ctx, social.PageRequest{}, client.NotificationOptions{}))
+		w.Equal("2 2 0", len(notified.Items), len(testenv.Must(bob.Mentions(ctx, social.PageRequest{})).Items),
+			len(testenv.Must(bob.Home(ctx, social.PageRequest{})).Items))
 		w.Refused(404, "")(w.As("mia", 0).GetPost(ctx, now.ID))
 		w.Succeeds(ada.DeletePost(ctx, now.ID))
 		w.Settle()
-		w.Equal("1 1", len(testenv.Must(bob.Notifications(ctx, social.PageRequest{})).Items), len(w.Hooks.Of(hook.URL)))
+		notified = testenv.Must(bob.Notifications(ctx, social.PageRequest{}, client.NotificationOptions{}))
+		w.Equal("1 1", len(notified.Items), len(w.Hooks.Of(hook.URL)))
 	})
 }
 

@@ -125,7 +125,7 @@ func TestAnEditKeepsReplacesOrRemovesDataAndTheHistoryHasEachVersion(t *testing.
 			{client.PostPatch{Data: new(client.Data(otherData))}, otherData},
 			{client.PostPatch{Data: new(client.Data)}, ""},
 		} {
-			edited := testenv.Must(ada.RevisePost(ctx, id, step.patch))
+			edited := testenv.Must(ada.EditPost(ctx, id, step.patch))
 			if read := testenv.Must(ada.GetPost(ctx, id)); edited.Data != step.want || read.Data != step.want {
 				t.Errorf("the edit returns %s, and the post has %s; want %s", edited.Data, read.Data, step.want)
 			}
@@ -311,7 +311,7 @@ func TestDataIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
 					held,
 					simcluster.ErrorOf(ada.Post(ctx, client.NewPost{Text: "a run", Data: *data})),
 					simcluster.ErrorOf(ada.SchedulePost(ctx, client.NewPost{Text: "a run", Data: *data}, later)),
-					simcluster.ErrorOf(ada.RevisePost(ctx, id, client.PostPatch{Data: data})),
+					simcluster.ErrorOf(ada.EditPost(ctx, id, client.PostPatch{Data: data})),
 					simcluster.ErrorOf(ada.UpdateUser(ctx, client.Me, client.UserPatch{Data: data})),
 					simcluster.ErrorOf(s.As("", 0).SignUp(ctx, signUp)),
 				}

@@ -27,8 +27,8 @@ func TestDirectPostReachesOnlyItsRecipients(t *testing.T) {
 		defer stream.Stop()
 
 		first := testenv.Must(ada.Post(ctx, simcluster.DirectPost("secret: I think @carol did it", "@bob", "@Bob")))
-		w.Equal(testenv.Must(bob.User(ctx, client.Me)).ID, strings.Join(first.Mentions, " "))
-		w.Succeeds(ada.RevisePost(ctx, first.ID, client.PostPatch{Text: "secret: @carol did it, with @dave"}))
+		w.Equal(testenv.Must(bob.Account(ctx, client.Me)).ID, strings.Join(first.Mentions, " "))
+		w.Succeeds(ada.EditPost(ctx, first.ID, client.PostPatch{Text: "secret: @carol did it, with @dave"}))
 		w.Succeeds(bob.Post(ctx, client.NewPost{Text: "secret: a reply without to", Visibility: social.Direct, ReplyTo: first.ID}))
 		aside := simcluster.DirectPost("secret: a reply to her post, about @carol", "@bob")
 		aside.ReplyTo = question
@@ -43,8 +43,8 @@ func TestDirectPostReachesOnlyItsRecipients(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		var archive bytes.Buffer
-		w.Succeeds(ada.Export(ctx, client.Me, &archive))
-		w.Succeeds(w.As("dave", 0).Import(ctx, client.Me, &archive))
+		w.Succeeds(ada.Export(ctx, client.Me, "", &archive))
+		w.Succeeds(w.As("dave", 0).Import(ctx, client.Me, "", &archive))
 		w.Settle()
 
 		chats := testenv.Must(bob.Conversations(ctx, social.PageRequest{})).Items
@@ -61,7 +61,9 @@ func TestDirectPostReachesOnlyItsRecipients(t *testing.T) {
 				w.T.Errorf("carol finds it in her %s: %s", what, said)
 			}
 		}
-		w.Equal("[] [] []", testenv.Must(outsider.Notifications(ctx, social.PageRequest{})).Items, testenv.Must(outsider.WebhookDeliveries(ctx, hook.ID, "", social.PageRequest{})).Items, w.Hooks.Of(hook.URL))
+		notified := testenv.Must(outsider.Notifications(ctx, social.PageRequest{}, client.NotificationOptions{}))
+		delivered := testenv.Must(outsider.WebhookDeliveries(ctx, hook.ID, "", social.PageRequest{}))
+		w.Equal("[] [] []", notified.Items, delivered.Items, w.Hooks.Of(hook.URL))
 	})
 }
 

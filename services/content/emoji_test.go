@@ -38,7 +38,8 @@ func TestAdminsManageEmojiWhoseImagesAreDeletedWithThem(t *testing.T) {
 		w.Equal("true", testenv.Must(visitor.Emoji(ctx)).Items[0] == e)
 		w.Equal("404", client.StatusOf(visitor.LoadMedia(ctx, first.URL, io.Discard)))
 
-		w.Succeeds(admin.SetCommunityPicture(ctx, strings.NewReader(simcluster.OnePixelGIF))) // which has the same owner
+		picture := strings.NewReader(simcluster.OnePixelGIF) // which has the same owner
+		w.Succeeds(admin.SetCommunityImage(ctx, client.CommunityPicture, picture))
 		var image, still bytes.Buffer
 		w.Succeeds(visitor.LoadMedia(ctx, e.URL, &image))
 		w.Succeeds(visitor.LoadMedia(ctx, e.StaticURL, &still))

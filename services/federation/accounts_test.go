@@ -198,7 +198,7 @@ func (w *inboundWorld) namesKeepTheirCapitalsAndGroupsTheirFlag() {
 		w.Equal(club.Address, w.view(id).Entities[0].Username)
 	}
 	w.send(club, club.Activity("Update", inboundWith(club.Actor, "preferredUsername", "wineCLUB")))
-	a := mustValue(w.ada.User(w.ctx, "@"+club.Address))
+	a := mustValue(w.ada.Account(w.ctx, "@"+club.Address))
 	w.Equal("wineCLUB@"+club.Host+" false", a.Username, a.Group)
 }
 
@@ -355,7 +355,7 @@ func (w *inboundWorld) aDeletedActorReturnsAsANewAccount() {
 	w.send(next, next.Activity("Follow", w.adaURI))
 	w.Equal("true", mustValue(w.ada.Relation(w.ctx, client.Me, id)).FollowedBy)
 	w.send(next, deletion)
-	w.Refused(404, "")(w.ada.User(w.ctx, id))
+	w.Refused(404, "")(w.ada.Account(w.ctx, id))
 }
 
 func (w *inboundWorld) aNewAccountMayArriveBeforeTheDeletionIsApplied() {

@@ -120,7 +120,7 @@ func (w *inboundWorld) aListChangesRulesOnlyAsPreviewed() {
 	}))
 	w.Equal("[a=limit b=suspend] 3 0", w.rulesBelow("first.test"), l.listed().Rules, l.listed().Waiting)
 	w.Settle()
-	w.Refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
+	w.Refused(404, "")(w.ada.Account(w.ctx, idOf(fan)))
 
 	w.Equal("[+c.first.test a.first.test=suspend -"+fan.Host+"]", l.update("a.first.test\nb.first.test\nc.first.test\n"))
 	w.Settle()

@@ -166,7 +166,9 @@ func (s twinStory) edits() {
 	first := mustValue(s.ada.Upload(s.ctx, twinPicture(4, 4), "the first"))
 	hers, his := s.shares(client.NewPost{Text: "a tpyo #old", ContentWarning: "careful", Language: "en", Media: []string{first.ID}})
 	second := mustValue(s.ada.Upload(s.ctx, twinPicture(6, 6), "the second"))
-	mustValue(s.ada.RevisePost(s.ctx, hers, client.PostPatch{Text: "a typo #new @" + s.cy.address, ContentWarning: new(""), Language: new("fr"), Media: &[]string{second.ID}}))
+	mustValue(s.ada.EditPost(s.ctx, hers, client.PostPatch{
+		Text: "a typo #new @" + s.cy.address, ContentWarning: new(""), Language: new("fr"), Media: &[]string{second.ID},
+	}))
 	s.readsTheSame(hers, his)
 	s.is("the new picture", s.bob.loads(mustValue(s.bob.GetPost(s.ctx, his)).Media[0].URL), "6x6")
 	s.becomes("who mentioned cy", s.ada.address, func() any { return s.cy.notified(social.NotifyMention, his) })
@@ -199,7 +201,7 @@ func (s twinStory) likesAndReposts() {
 	}
 	for range 2 { // what was undone can be done again
 		s.ok(s.bob.Like(s.ctx, his))
-		s.ok(s.cy.Repost(s.ctx, his))
+		s.ok(s.cy.Repost(s.ctx, his, ""))
 		s.becomes("ada's post", fmt.Sprintf("liked by [%s], reposted by [%s]", s.bob.address, s.cy.address), reactions)
 		s.becomes("who notified ada", s.bob.address+" "+s.cy.address, func() any {
 			return s.ada.notified(social.NotifyLike, hers) + " " + s.ada.notified(social.NotifyRepost, hers)
@@ -211,7 +213,7 @@ func (s twinStory) likesAndReposts() {
 
 	unknown := s.neighbour.posts(client.NewPost{Text: "news to the other cluster"})
 	latest := func() any { return twinTexts(s.bob.Home(s.ctx, social.PageRequest{Limit: 1})) }
-	s.ok(s.ada.Repost(s.ctx, unknown.ID))
+	s.ok(s.ada.Repost(s.ctx, unknown.ID, ""))
 	s.becomes("bob's latest post at home", "reposted: "+unknown.Text, latest)
 	s.ok(s.ada.Unrepost(s.ctx, unknown.ID))
 	s.becomes("bob's latest post at home", "like me", latest)
@@ -317,7 +319,7 @@ func (s twinStory) deletions() {
 
 func (s twinStory) profiles() {
 	profile := func(m *twinMember, id string) string {
-		u := mustValue(m.User(s.ctx, id))
+		u := mustValue(m.Account(s.ctx, id))
 		pictures := slices.DeleteFunc([]string{u.Avatar, u.Header}, func(url string) bool { return url == "" })
 		for i, url := range pictures {
 			pictures[i] = m.loads(url)
@@ -350,7 +352,7 @@ func (s twinStory) followRequests() {
 		s.follows(s.cy, false, true)
 	}
 	mustValue(s.ada.UpdateUser(s.ctx, s.ada.id, client.UserPatch{Locked: new(true)}))
-	s.becomes("ada is locked", true, func() any { return mustValue(s.cy.User(s.ctx, s.ada.abroad)).Locked })
+	s.becomes("ada is locked", true, func() any { return mustValue(s.cy.Account(s.ctx, s.ada.abroad)).Locked })
 	asks()
 	s.becomes("who asked ada", s.cy.address, func() any { return s.ada.notified(social.NotifyFollowRequest, "") })
 	s.ok(s.ada.DeclineFollower(s.ctx, s.cy.abroad))
@@ -392,7 +394,7 @@ func (s twinStory) accountDeletion() {
 	_, his := s.shares(client.NewPost{Text: "goodbye"})
 	s.ok(s.ada.DeleteUser(s.ctx, s.ada.id))
 	s.becomes("the status of ada's profile", http.StatusNotFound, func() any {
-		_, err := s.bob.User(s.ctx, s.ada.abroad)
+		_, err := s.bob.Account(s.ctx, s.ada.abroad)
 		return client.StatusOf(err)
 	})
 	s.isGone(s.bob, his)
@@ -438,8 +440,8 @@ func (s twinStory) moves() {
 	s.becomes("the old account's followers", "", followers(old))
 
 	var follows bytes.Buffer
-	s.ok(old.ExportTable(s.ctx, "me", "following", &follows))
-	mustValue(now.Import(s.ctx, "me", &follows))
+	s.ok(old.Export(s.ctx, "me", "following", &follows))
+	mustValue(now.Import(s.ctx, "me", "", &follows))
 	s.becomes("whom the new account follows", s.neighbour.address, func() any { return twinNames(now.Following(s.ctx, now.id, twinPage)) })
 }
 
@@ -468,10 +470,10 @@ func (s twinStory) exportMoves() {
 	var export bytes.Buffer
 	s.becomes("the exported likes and votes, which fan-out lists", 4, func() any {
 		export.Reset()
-		s.ok(old.Export(s.ctx, "me", &export))
+		s.ok(old.Export(s.ctx, "me", "", &export))
 		return strings.Count(export.String(), `"type":"like"`) + strings.Count(export.String(), `"type":"vote"`)
 	})
-	done := mustValue(now.Import(s.ctx, "me", &export))
+	done := mustValue(now.Import(s.ctx, "me", "", &export))
 	counts := fmt.Sprint(done.Likes, done.Bookmarks, done.Votes, done.Skipped)
 	s.is("the likes, bookmarks, votes and skipped lines", counts, "2 2 2 []")
 	following := func() any { return twinNames(now.Following(s.ctx, now.id, twinPage)) }

@@ -151,7 +151,7 @@ func (m *twinMember) uriOf(p social.Post) string {
 
 // addressOf returns the address of an account that the member's cluster knows.
 func (m *twinMember) addressOf(id string) string {
-	u, err := m.User(m.cluster.T.Context(), id)
+	u, err := m.Account(m.cluster.T.Context(), id)
 	if err != nil {
 		return err.Error()
 	}
@@ -206,7 +206,7 @@ func (m *twinMember) reads(id string) string {
 
 // notified lists who caused the member's notifications of a kind about a post, or about none.
 func (m *twinMember) notified(kind social.NotificationKind, post string) string {
-	found, err := m.EachNotification(m.cluster.T.Context(), twinPage)
+	found, err := m.Notifications(m.cluster.T.Context(), twinPage, client.NotificationOptions{Ungrouped: true})
 	var actors social.Page[social.User]
 	for _, n := range found.Items {
 		if n.Kind == kind && (post == "" || n.Post != nil && n.Post.ID == post) {

@@ -112,7 +112,7 @@ func (w *inboundWorld) aServerThatRefusesForwardedActivitiesIsNotFailing() {
 func (w *inboundWorld) theDeletionOfARepostedPostIsPassedOn() {
 	fan, author := w.follower("fan"), w.stranger("author")
 	shared, other := author.Note("shared"), author.Note("other")
-	w.Succeeds(w.ada.Repost(w.ctx, w.create(author, shared).ID))
+	w.Succeeds(w.ada.Repost(w.ctx, w.create(author, shared).ID, ""))
 	w.create(author, other)
 	w.send(author, author.Activity("Delete", shared["id"]), author.Activity("Delete", other["id"]))
 	w.has(w.about(fan, shared["id"]), "Announce", "Delete")
@@ -134,7 +134,7 @@ func (w *inboundWorld) aMembersReplyReachesTheFollowersOfTheMemberItAnswers() {
 	}
 	id, uri := reply(client.NewPost{Visibility: social.Unlisted})
 	w.Equal("Create", w.about(fan, uri))
-	w.Succeeds(w.bob.EditPost(w.ctx, id, "a better one"))
+	w.Succeeds(w.bob.EditPost(w.ctx, id, client.PostPatch{Text: "a better one"}))
 	w.Equal("Create Update", w.about(fan, uri))
 	w.Succeeds(w.bob.DeletePost(w.ctx, id))
 	w.Settle()
@@ -166,7 +166,7 @@ func (w *inboundWorld) repliesAndLikesReachTheGroup() {
 		w.Equal(uri+" "+group.URI+" true", sent.ID, sent.Audience, slices.Contains(sent.CC, group.URI))
 		_, further := w.write(client.NewPost{Text: "and more", ReplyTo: id})
 		_, private := w.write(client.NewPost{Text: "between us", ReplyTo: topic.ID, Visibility: social.Followers})
-		w.Succeeds(w.ada.EditPost(w.ctx, id, "a better reply"))
+		w.Succeeds(w.ada.EditPost(w.ctx, id, client.PostPatch{Text: "a better reply"}))
 		w.Succeeds(w.ada.Like(w.ctx, topic.ID))
 		w.rest()
 		w.Succeeds(w.ada.Unlike(w.ctx, topic.ID))

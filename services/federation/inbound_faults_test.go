@@ -118,7 +118,7 @@ func (w *inboundWorld) anAddressCannotBeTakenFromItsHolder() {
 	vic := w.known("vic")
 	neighbour := vic.NewAccount("neighbour")
 	w.send(neighbour, neighbour.Activity("Update", neighbour.Publish(inboundWith(neighbour.Actor, "preferredUsername", "vic"))))
-	w.Equal(vic.URI, mustValue(w.ada.User(w.ctx, "@"+vic.Address)).Origin.URI)
+	w.Equal(vic.URI, mustValue(w.ada.Account(w.ctx, "@"+vic.Address)).Origin.URI)
 	w.Equal("true", strings.HasPrefix(w.profile(neighbour).Username, "vic~"))
 
 	for _, claimed := range []string{vic.Address, "ada@" + inboundHost} {
@@ -545,7 +545,7 @@ func (w *inboundWorld) aHiddenPostCannotBeInteractedWith() {
 		reply := inboundWith(mal.Note("reply"), "inReplyTo", uri, "quote", uri)
 		w.send(mal, mal.Activity("Like", uri), inboundBoost(mal, uri), mal.Activity("Create", reply), inboundWith(mal.Activity("QuoteRequest", uri), "instrument", reply),
 			mal.Activity("Create", inboundWith(mal.Note(""), "inReplyTo", uri, "name", "a")))
-		w.Succeeds(w.ada.EditPost(w.ctx, id, "edited"))
+		w.Succeeds(w.ada.EditPost(w.ctx, id, client.PostPatch{Text: "edited"}))
 		w.rest()
 		w.Equal("{0 0 0 0} 0 0 true", *w.view(id).Counts, w.view(id).Poll.Voters, len(mal.Inbox()), w.find(reply).ReplyTo+w.find(reply).Quote == "")
 	}

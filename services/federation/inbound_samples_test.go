@@ -169,7 +169,7 @@ func (s *inboundSample) apply() (before, after string) {
 	case o.IsActor():
 		s.serve(s.doc)
 		s.search(o.ID)
-		u, err := s.ada.User(s.ctx, social.RemoteID(o.ID))
+		u, err := s.ada.Account(s.ctx, social.RemoteID(o.ID))
 		s.Succeeds(err)
 		s.Equal(o.ID+" true", o.ID, len(o.Keys) == 1 && u.Origin.URI == o.ID)
 		return "", fmt.Sprintf("%s | %s | %s | %v", u.Username, u.DisplayName, u.Bio, u.Fields)
@@ -246,7 +246,7 @@ func (s *inboundSample) seen() string {
 	var lines []string
 	for uri, a := range s.accounts {
 		id := social.RemoteID(uri)
-		if _, err := s.ada.User(s.ctx, id); err != nil {
+		if _, err := s.ada.Account(s.ctx, id); err != nil {
 			lines = append(lines, "deleted")
 			continue
 		}

@@ -52,7 +52,7 @@ func (w *inboundWorld) texts(page social.Page[social.Post], err error) (texts []
 
 func (w *inboundWorld) theAudienceOfAPostDecidesWhoSeesIt() {
 	far := w.followed("far")
-	bob := inboundBase + "/ap/users/" + mustValue(w.bob.User(w.ctx, "@bob")).ID
+	bob := inboundBase + "/ap/users/" + mustValue(w.bob.Account(w.ctx, "@bob")).ID
 	for _, c := range []struct {
 		to, cc any
 		want   string // the visibility, and whether ada, bob and a visitor see the post
@@ -392,7 +392,7 @@ func (w *inboundWorld) profilesChangeAndDeletedAccountsStayDeleted() {
 	w.Equal("[]", unknown.Fetched())
 
 	w.replies(200, "", inboundGet(inboundBase+"/@bob"))
-	bob := mustValue(w.bob.User(w.ctx, "@bob")).ID
+	bob := mustValue(w.bob.Account(w.ctx, "@bob")).ID
 	w.Succeeds(w.bob.DeleteUser(w.ctx, client.Me))
 	w.rest()
 	w.replies(410, "deleted", inboundGet(inboundBase+"/ap/users/"+bob))

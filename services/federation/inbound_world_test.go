@@ -74,7 +74,7 @@ func inboundCases(t *testing.T, l layout, cases ...func(*inboundWorld)) {
 			w := &inboundWorld{simulation: s, fedi: fedi, ctx: t.Context()}
 			w.Join("ada", "bob")
 			w.ada, w.bob = w.As("ada", 0), w.As("bob", 0)
-			w.adaURI = inboundBase + "/ap/users/" + mustValue(w.ada.User(w.ctx, "@ada")).ID
+			w.adaURI = inboundBase + "/ap/users/" + mustValue(w.ada.Account(w.ctx, "@ada")).ID
 			fedi.Serve(inboundHost, s.Nodes[0].Handler())
 			w.setMode(social.FederationOpen)
 			for _, test := range cases {
@@ -309,9 +309,9 @@ func (w *inboundWorld) lacks(notes ...inboundDoc) {
 
 func (w *inboundWorld) profile(a *fediverse.Account) social.User {
 	w.T.Helper()
-	u, err := w.ada.User(w.ctx, social.RemoteID(a.URI))
+	u, err := w.ada.Account(w.ctx, social.RemoteID(a.URI))
 	w.Succeeds(err)
-	return u
+	return u.User
 }
 
 func (w *inboundWorld) relation(a *fediverse.Account) social.Relation {
@@ -353,7 +353,8 @@ func (w *inboundWorld) search(query any) (found []string) {
 
 // notified returns the kinds of ada's notifications that an account has caused, sorted.
 func (w *inboundWorld) notified(by *fediverse.Account) (kinds []string) {
-	for _, n := range mustValue(w.ada.EachNotification(w.ctx, social.PageRequest{Limit: 50})).Items {
+	each := client.NotificationOptions{Ungrouped: true}
+	for _, n := range mustValue(w.ada.Notifications(w.ctx, social.PageRequest{Limit: 50}, each)).Items {
 		if len(n.Actors) > 0 && n.Actors[0].ID == social.RemoteID(by.URI) {
 			kinds = append(kinds, string(n.Kind))
 		}

@@ -116,7 +116,7 @@ func (w *inboundWorld) aPopularPostIsServedFromACacheUntilItChanges() {
 		w.replies(200, "popular", inboundGet(own))
 	}
 	w.Equal("19", w.CacheMetric(0, "hits_total", "activitypub_documents")-before)
-	w.Succeeds(w.ada.EditPost(w.ctx, id, "edited"))
+	w.Succeeds(w.ada.EditPost(w.ctx, id, client.PostPatch{Text: "edited"}))
 	w.replies(200, "edited", inboundGet(own))
 	w.Succeeds(w.ada.DeletePost(w.ctx, id))
 	w.replies(404, "", inboundGet(own))

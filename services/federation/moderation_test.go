@@ -58,7 +58,7 @@ func (w *inboundWorld) aSuspensionCutsWhatItsPreviewSaysAndCanBeLifted() {
 	w.rule(bad.Host, social.DomainSuspend)
 	w.restart(2)
 	w.Refused(404, "")(w.ada.GetPost(w.ctx, p.ID))
-	w.Refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
+	w.Refused(404, "")(w.ada.Account(w.ctx, idOf(fan)))
 	w.Equal("[public] [] {0 0 0 0}", textsOn(w.ada.Home(w.ctx, firstPage)), textsOn(w.ada.UserPosts(w.ctx, idOf(other), firstPage)), *w.view(id).Counts)
 	w.sweep(social.DomainGraceDays)
 	w.logInAgain()
@@ -189,7 +189,7 @@ func (w *inboundWorld) aBlocklistIsImportedOnceAndExportedAgain() {
 	w.Equal("3002 1 {1 {1 0} 0 false}"+failed, load(false))
 	w.Equal("0 3003 {0 {0 0} 0 false}"+failed, load(false))
 	w.Settle()
-	w.Refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
+	w.Refused(404, "")(w.ada.Account(w.ctx, idOf(fan)))
 	w.Equal("{1 0}", w.server(fan.Host).ServerFollows)
 
 	var exported bytes.Buffer

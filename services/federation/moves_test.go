@@ -69,7 +69,7 @@ func (w *inboundWorld) aRedirectAloneMovesNobody() {
 }
 
 func (w *inboundWorld) aRemoteAccountMovesToAMemberWhoNamesIt() {
-	old, bob := w.followed("bob"), mustValue(w.bob.User(w.ctx, client.Me))
+	old, bob := w.followed("bob"), mustValue(w.bob.Account(w.ctx, client.Me))
 	uri := inboundBase + "/ap/users/" + bob.ID
 	follows := func() bool { return mustValue(w.ada.Relation(w.ctx, client.Me, bob.ID)).Following }
 	w.send(old, inboundMove(old, uri))
@@ -106,7 +106,7 @@ func (w *inboundWorld) aMemberMovesOut() {
 // imports runs an import job of a member, and returns it with the progress that it has shown.
 func (w *inboundWorld) imports(as *client.Client, kind string, file []byte) (job social.Job, done social.Imported, progress social.JobProgress) {
 	w.T.Helper()
-	job = mustValue(as.StartImport(w.ctx, client.Me, kind, bytes.NewReader(file)))
+	job = mustValue(as.StartImport(w.ctx, client.Me, kind, "", bytes.NewReader(file)))
 	w.Eventually("the import ends", func() error {
 		if job = mustValue(as.GetJob(w.ctx, job.ID)); job.Progress != nil {
 			progress = *job.Progress
@@ -136,14 +136,14 @@ func (w *inboundWorld) csvFilesAreImportedInAJobAndExportedAgain() {
 	} {
 		_, done, _ := w.imports(eve, kind, []byte(rows))
 		file.Reset()
-		w.Succeeds(eve.ExportTable(w.ctx, client.Me, kind, &file))
+		w.Succeeds(eve.Export(w.ctx, client.Me, kind, &file))
 		w.Equal("[] "+strings.TrimSpace(rows), done.Skipped, &file)
 	}
 }
 
 func (w *inboundWorld) anArchiveIsImportedWithoutTellingAnybody() {
 	old, other, fan := w.stranger("ada"), w.stranger("other"), w.follower("fan")
-	bob := inboundBase + "/ap/users/" + mustValue(w.bob.User(w.ctx, client.Me)).ID
+	bob := inboundBase + "/ap/users/" + mustValue(w.bob.Account(w.ctx, client.Me)).ID
 	parent := other.Publish(inboundWith(other.Note("a question"), "published", "1998-01-01T00:00:00Z"))
 	dated := func(day int, html string, pairs ...any) inboundDoc {
 		return inboundWith(old.Note(html), append(pairs, "published", fmt.Sprintf("1999-03-%02dT10:00:00Z", day))...)
@@ -168,7 +168,7 @@ func (w *inboundWorld) anArchiveIsImportedWithoutTellingAnybody() {
 		w.Succeeds(mustValue(z.Create(name)).Write(content))
 	}
 	w.Succeeds(z.Close())
-	notified := len(mustValue(w.bob.EachNotification(w.ctx, firstPage)).Items)
+	notified := len(mustValue(w.bob.Notifications(w.ctx, firstPage, client.NotificationOptions{Ungrouped: true})).Items)
 	_, done, _ := w.imports(w.ada, "", archive.Bytes())
 	w.Equal("5 2 2 true true [{repost not-importable 1 6 reposting would notify the author} {like not-importable 1 1 liking would notify the author}]", done.Posts, done.Files, done.Bookmarks, done.Profile, done.Complete, done.Skipped)
 	w.Settle()
@@ -180,7 +180,8 @@ func (w *inboundWorld) anArchiveIsImportedWithoutTellingAnybody() {
 	}
 	w.Equal("1999-03-05 direct @bob in private, 1999-03-04 followers for followers, 1999-03-03 public @"+other.Address+" an answer, 1999-03-02 unlisted second, 1999-03-01 public first", strings.Join(got, ", "))
 	w.Equal(posts[4].ID+" "+w.idOf(parent)+" careful noise", posts[3].ReplyTo, posts[2].ReplyTo, posts[4].ContentWarning, posts[4].Media[0].Description)
-	w.Equal(fmt.Sprint("0 ", notified), len(other.Inbox())+len(old.Inbox()), len(mustValue(w.bob.EachNotification(w.ctx, firstPage)).Items))
+	after := mustValue(w.bob.Notifications(w.ctx, firstPage, client.NotificationOptions{Ungrouped: true}))
+	w.Equal(fmt.Sprint("0 ", notified), len(other.Inbox())+len(old.Inbox()), len(after.Items))
 	for _, d := range fan.Inbox() {
 		if !d.Activity.Is("Accept") && !d.Activity.Object.IsActor() {
 			w.T.Errorf("a follower got %s", d.Request.Body)

@@ -171,7 +171,7 @@ func (w *inboundWorld) privateDeliveriesCarryTheDigestOfTheirServersFollowers() 
 	w.has(lastDelivery(elsewhere).Request.Header["collection-synchronization"], syncDigest(elsewhere.URI))
 
 	a.Handle("https://"+a.Host+"/inbox", inboundStatus(http.StatusServiceUnavailable))
-	w.Succeeds(w.ada.EditPost(w.ctx, id, "edited"))
+	w.Succeeds(w.ada.EditPost(w.ctx, id, client.PostPatch{Text: "edited"}))
 	w.rest()
 	w.send(b, b.Activity("Block", w.adaURI))
 	a.Handle("https://"+a.Host+"/inbox", nil)
@@ -264,7 +264,7 @@ func (w *inboundWorld) aListThatCannotBeTrustedEndsNoFollow() {
 func (w *inboundWorld) aLostAcceptOrUndoIsMadeUpFor() {
 	a := w.known("zoe")
 	w.askToFollow(a)
-	bob := inboundBase + "/ap/users/" + mustValue(w.bob.User(w.ctx, "@bob")).ID
+	bob := inboundBase + "/ap/users/" + mustValue(w.bob.Account(w.ctx, "@bob")).ID
 	w.find(w.sendPrivately(a, listOf(a, w.adaURI, bob), syncDigest(w.adaURI, bob)))
 	undo := w.got(a, "Undo")
 	w.Equal(fmt.Sprint("true false ", bob, " Follow ", a.URI), w.relation(a).Following, w.bobFollows(a), undo.Actor, undo.Object.Type, undo.Object.Object.ID)
@@ -310,7 +310,7 @@ func (w *inboundWorld) aBlockedRecipientIsNoLongerAddressed() {
 	id, uri := w.write(client.NewPost{Text: "for @" + mentioned.Address, Visibility: social.Followers, To: []string{idOf(mentioned)}})
 	w.has(w.replies(200, "", fan.Sign(uri, nil)), mentioned.URI+`"`)
 	w.Succeeds(w.ada.BlockUser(w.ctx, client.Me, idOf(mentioned)))
-	w.Succeeds(w.ada.EditPost(w.ctx, id, "still for @"+mentioned.Address))
+	w.Succeeds(w.ada.EditPost(w.ctx, id, client.PostPatch{Text: "still for @" + mentioned.Address}))
 	for _, note := range []*activitypub.Object{w.got(fan, "Update").Object, mustValue(activitypub.Parse([]byte(w.replies(200, "", fan.Sign(uri, nil)))))} {
 		w.Equal("[] []", note.CC, note.Tags)
 	}

@@ -164,7 +164,7 @@ func (w *inboundWorld) aRelayBringsPostsFromTheirOriginsWhileItIsAccepted() {
 		w.lacks(announced)
 		ann.Handle(ann.URI, inboundStatus(http.StatusGone))
 		w.send(relay, ann.Activity("Delete", ann.URI))
-		w.Refused(404, "")(w.ada.User(w.ctx, idOf(ann)))
+		w.Refused(404, "")(w.ada.Account(w.ctx, idOf(ann)))
 
 		remove()
 		w.Equal(w.got(relay, "Follow").ID, w.got(relay, "Undo").Object.ID)
@@ -196,9 +196,9 @@ func (w *inboundWorld) relaysAreSentOnlyWhatIsPublic() {
 		hidden = append(hidden, id)
 	}
 	id, uri := w.write(client.NewPost{Text: "for all, #tea", Language: "en", ContentWarning: "tea", Media: []string{mustValue(w.ada.Upload(w.ctx, largePicture(), "a cup")).ID}})
-	w.Succeeds(w.bob.Repost(w.ctx, id))
+	w.Succeeds(w.bob.Repost(w.ctx, id, ""))
 	for _, id := range append(hidden, id) {
-		w.Succeeds(w.ada.EditPost(w.ctx, id, "edited, @bob"))
+		w.Succeeds(w.ada.EditPost(w.ctx, id, client.PostPatch{Text: "edited, @bob"}))
 		w.rest()
 		w.Succeeds(w.ada.DeletePost(w.ctx, id))
 		w.rest()

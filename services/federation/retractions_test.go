@@ -63,7 +63,7 @@ func (w *inboundWorld) aChangeThatIsNoEditIsSentAsOne() {
 	}
 	w.Succeeds(w.Operator().Moderate(w.ctx, social.NewAction{Action: social.ActMarkSensitive, Post: id, Reason: "gore"}))
 	becomes("true a cat")
-	w.Succeeds(w.ada.DescribeMedia(w.ctx, picture.ID, "a dog"))
+	w.Succeeds(w.ada.UpdateMedia(w.ctx, picture.ID, client.MediaChange{Description: new("a dog")}))
 	becomes("true a dog")
 	w.Succeeds(w.Operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, Post: id}))
 	becomes("false a dog")
@@ -77,13 +77,13 @@ func (w *inboundWorld) formerFollowersHearOfWhatTheyWereSent() {
 	a := w.formerFollower(func() {
 		public, _ = w.write(client.NewPost{Text: "public"})
 		private, _ = w.write(client.NewPost{Text: "private", Visibility: social.Followers})
-		w.Succeeds(w.ada.Repost(w.ctx, reposted))
+		w.Succeeds(w.ada.Repost(w.ctx, reposted, ""))
 		w.rest()
 	})
 	later, _ := w.write(client.NewPost{Text: "later"})
 	before := len(a.Inbox())
 	for _, id := range []string{public, private, later} {
-		w.Succeeds(w.ada.EditPost(w.ctx, id, "edited"))
+		w.Succeeds(w.ada.EditPost(w.ctx, id, client.PostPatch{Text: "edited"}))
 		w.rest()
 		w.Succeeds(w.ada.DeletePost(w.ctx, id))
 	}
@@ -105,7 +105,7 @@ func (w *inboundWorld) aClockThatIsAheadLosesNoEditOrDeletion() {
 		w.Succeeds(w.As("operator", 0).Moderate(w.ctx, social.NewAction{Action: social.ActMarkSensitive, Post: id, Reason: "gore"}))
 	})
 	marked := w.got(a, "Update").Object
-	w.Succeeds(w.As("ada", 1).EditPost(w.ctx, id, "second"))
+	w.Succeeds(w.As("ada", 1).EditPost(w.ctx, id, client.PostPatch{Text: "second"}))
 	edited := w.got(a, "Update").Object
 	w.Equal("<p>second</p> true", edited.Content, edited.Updated.After(marked.Updated))
 	w.Succeeds(w.ada.RemoveFollower(w.ctx, idOf(a)))
@@ -123,7 +123,7 @@ func (w *inboundWorld) anAccountThatItsServerSuspendsIsHiddenUntilThatEnds() {
 	isShown := func(want bool) {
 		w.T.Helper()
 		_, ofPost := w.As("", 2).GetPost(w.ctx, p.ID)
-		_, ofUser := w.As("", 3).User(w.ctx, idOf(a))
+		_, ofUser := w.As("", 3).Account(w.ctx, idOf(a))
 		w.Equal(fmt.Sprint(want, want, want), ofPost == nil, ofUser == nil, strings.Contains(fmt.Sprint(textsOn(w.ada.Home(w.ctx, firstPage))), "spam"))
 	}
 	suspension := func() inboundDoc { return a.Activity("Update", inboundWith(a.Actor, "suspended", true)) }
@@ -222,7 +222,8 @@ func (w *inboundWorld) aFormerNameLeadsToItsAccount() {
 	w.has(w.replies(200, w.adaURI, inboundGet(fingerOf("ada"))), `"subject":"acct:lovelace@`)
 	w.replies(200, `"preferredUsername":"lovelace"`, inboundGet(inboundBase+"/@ada"))
 	w.Equal("200", w.Ask(0, "", "GET", "/@ada").Code)
-	w.Equal(id+" ["+id+"]", mustValue(w.bob.User(w.ctx, "@ada")).ID, mustValue(w.bob.Post(w.ctx, client.NewPost{Text: "hello @ada"})).Mentions)
+	greeting := mustValue(w.bob.Post(w.ctx, client.NewPost{Text: "hello @ada"}))
+	w.Equal(id+" ["+id+"]", mustValue(w.bob.Account(w.ctx, "@ada")).ID, greeting.Mentions)
 
 	w.Succeeds(w.rename(w.ada, "ada"))
 	w.staysTaken("lovelace")

@@ -162,7 +162,7 @@ func (w *inboundWorld) whatMembersHaveInteractedWithStays() {
 	for _, act := range []func(id string) error{
 		func(id string) error { return w.ada.Like(w.ctx, id) },
 		func(id string) error { return w.ada.Bookmark(w.ctx, id) },
-		func(id string) error { return w.ada.Repost(w.ctx, id) },
+		func(id string) error { return w.ada.Repost(w.ctx, id, "") },
 		func(id string) error {
 			return simcluster.ErrorOf(w.ada.Post(w.ctx, client.NewPost{Text: "indeed", ReplyTo: id}))
 		},
@@ -181,7 +181,7 @@ func (w *inboundWorld) whatMembersHaveInteractedWithStays() {
 	w.logInAgain()
 
 	w.lacks(idle, theirs)
-	w.Refused(404, "")(w.ada.User(w.ctx, idOf(passing)))
+	w.Refused(404, "")(w.ada.Account(w.ctx, idOf(passing)))
 	for _, p := range kept {
 		w.view(p.ID)
 	}

@@ -75,7 +75,7 @@ func TestBlocksMutesAndRemovedRepostsApplyEverywhereOnceAcknowledged(t *testing.
 			w.Succeeds(ada.UnmuteUser(ctx, "me", "@mia"))
 			everywhere("an unmuted post", true, inHome)
 
-			w.Succeeds(ada.Repost(ctx, ofMia))
+			w.Succeeds(ada.Repost(ctx, ofMia, ""))
 			w.Succeeds(ada.Unrepost(ctx, ofMia))
 			everywhere("a removed repost", false, reposted)
 			time.Sleep(150 * time.Millisecond) // fan-out has finished with this unblock before the next block

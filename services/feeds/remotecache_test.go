@@ -49,11 +49,13 @@ func TestRemoteRowCacheReflectsEveryChange(t *testing.T) {
 			do   func() error
 		}{
 			{"a post", func() error { return simcluster.ErrorOf(bob.Post(ctx, client.NewPost{Text: "figs"})) }},
-			{"an edit", func() error { return simcluster.ErrorOf(bob.EditPost(ctx, post, "sour grapes")) }},
+			{"an edit", func() error {
+				return simcluster.ErrorOf(bob.EditPost(ctx, post, client.PostPatch{Text: "sour grapes"}))
+			}},
 			{"a like", func() error { return ada.Like(ctx, post) }},
 			{"a like by another", func() error { return w.As("mia", 0).Like(ctx, post) }},
 			{"a bookmark", func() error { return ada.Bookmark(ctx, post) }},
-			{"a repost", func() error { return ada.Repost(ctx, post) }},
+			{"a repost", func() error { return ada.Repost(ctx, post, "") }},
 			{"a deletion", func() error { return bob.DeletePost(ctx, other) }},
 			{"a muted word", func() error { return ada.MuteWords(ctx, "figs") }},
 			{"a mute", func() error { return ada.MuteUser(ctx, "me", "@bob") }},

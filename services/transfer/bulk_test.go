@@ -100,7 +100,8 @@ func TestBulkImportKeepsTimesAndAddressesAndIsIdempotent(t *testing.T) {
 				{"type":"follow","user":%[1]d,"other":"@ada"}`+"\n", i, lastWeek)
 		}
 		take := func(node int, file, zone string) (social.BulkDone, error) {
-			return w.As(simcluster.Operator, node).BulkWith(ctx, strings.NewReader(file), client.BulkOptions{Zone: zone}, func(social.BulkLine) {})
+			options := client.BulkOptions{Zone: zone}
+			return w.As(simcluster.Operator, node).Bulk(ctx, strings.NewReader(file), options, func(social.BulkLine) {})
 		}
 		w.Refused(422, "zone")(take(0, people, "Paris"))
 		w.Equal("40 20", testenv.Must(take(0, people, "")).Refused, testenv.Must(take(0, people, "UTC")).Posts)
@@ -120,6 +121,6 @@ func TestBulkImportKeepsTimesAndAddressesAndIsIdempotent(t *testing.T) {
 
 		w.Succeeds(w.As(simcluster.Visitor, 2).AskForReset(ctx, client.LostPassword{Email: "U7@example.org"}))
 		w.Succeeds(w.As(simcluster.Visitor, 3).ResetPassword(ctx, w.Mailed()[0].Code, simcluster.Password))
-		w.Succeeds(w.As(simcluster.Visitor, 4).LogIn(ctx, "@u7", simcluster.Password))
+		w.Succeeds(w.As(simcluster.Visitor, 4).LogIn(ctx, client.Login{Username: "@u7", Password: simcluster.Password}))
 	})
 }

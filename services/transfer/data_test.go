@@ -32,13 +32,13 @@ func TestAnArchiveBringsTheDataOfTheProfileAndOfEveryVersionAndScheduledPost(t *
 		largest := client.Data(`{"a":"` + strings.Repeat("<", social.MaxDataBytes-len(`{"a":""}`)) + `"}`)
 		s.Succeeds(ada.UpdateUser(ctx, client.Me, client.UserPatch{Data: &largest}))
 		id := testenv.Must(ada.Post(ctx, client.NewPost{Text: "a run", Data: runData})).ID
-		s.Succeeds(ada.RevisePost(ctx, id, client.PostPatch{Data: new(client.Data(otherData))}))
+		s.Succeeds(ada.EditPost(ctx, id, client.PostPatch{Data: new(client.Data(otherData))}))
 		s.Succeeds(ada.SchedulePost(ctx, client.NewPost{Text: "later", Data: runData}, time.Now().Add(time.Hour)))
 		var archive bytes.Buffer
-		s.Succeeds(ada.Export(ctx, client.Me, &archive))
+		s.Succeeds(ada.Export(ctx, client.Me, "", &archive))
 
-		s.Equal("[]", testenv.Must(bob.Import(ctx, client.Me, &archive)).Skipped)
-		s.Equal(string(largest), testenv.Must(bob.User(ctx, client.Me)).Data)
+		s.Equal("[]", testenv.Must(bob.Import(ctx, client.Me, "", &archive)).Skipped)
+		s.Equal(string(largest), testenv.Must(bob.Account(ctx, client.Me)).Data)
 		versions := testenv.Must(bob.PostHistory(ctx, postsOf(s, "@bob")[0].ID, client.PageRequest{})).Items
 		s.Equal(otherData+" "+runData, versions[0].Data, versions[1].Data)
 		s.SkipTime(time.Hour)
@@ -65,11 +65,11 @@ func TestAnImportSkipsInvalidDataAndKeepsThatOfTheProfile(t *testing.T) {
 {"type":"edit","post":%[1]q,"at":%[3]q,"text":"a run","replaced":{"data":{"a":1,"a":2}}}
 `, valid, invalid, time.Now().Format(time.RFC3339))
 		var skipped []string
-		for _, skip := range testenv.Must(bob.Import(ctx, client.Me, strings.NewReader(archive))).Skipped {
+		for _, skip := range testenv.Must(bob.Import(ctx, client.Me, "", strings.NewReader(archive))).Skipped {
 			skipped = append(skipped, skip.Type+" "+skip.Reason)
 		}
 		s.Equal("[profile invalid post invalid edit invalid]", skipped)
-		s.Equal("1 "+runData, len(postsOf(s, "@bob")), testenv.Must(bob.User(ctx, client.Me)).Data)
+		s.Equal("1 "+runData, len(postsOf(s, "@bob")), testenv.Must(bob.Account(ctx, client.Me)).Data)
 	})
 }
 
@@ -81,11 +81,12 @@ func TestABulkFileHasDataAsAnObjectOrAsTheTextOfOne(t *testing.T) {
 {"type":"post","id":2,"author":1,"text":"a run","data":{"a":1,"a":2}}
 `, otherData, testenv.Must(json.Marshal(runData)))
 		var refused []string
-		s.Succeeds(s.Operator().Bulk(s.T.Context(), strings.NewReader(file), "old", false, func(l social.BulkLine) {
+		options := client.BulkOptions{Source: "old"}
+		s.Succeeds(s.Operator().Bulk(s.T.Context(), strings.NewReader(file), options, func(l social.BulkLine) {
 			refused = append(refused, fmt.Sprint(l.Line, " ", l.Field))
 		}))
 		s.Equal("[3 data 4 data]", refused)
 		s.Equal(runData, postsOf(s, "@grace")[0].Data)
-		s.Equal(otherData, testenv.Must(s.As("bob", 0).User(s.T.Context(), "@grace")).Data)
+		s.Equal(otherData, testenv.Must(s.As("bob", 0).Account(s.T.Context(), "@grace")).Data)
 	})
 }

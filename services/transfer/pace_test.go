@@ -69,7 +69,7 @@ func bulk(s *simcluster.Simulation, name string, posts int) func() {
 		file += fmt.Sprintf(`{"type":"post","id":"%s%d","author":%[1]q,"text":"hi"}`+"\n", name, i)
 	}
 	return func() {
-		done, err := s.As(simcluster.Operator, 1).Bulk(s.T.Context(), strings.NewReader(file), "", false, nil)
+		done, err := s.As(simcluster.Operator, 1).Bulk(s.T.Context(), strings.NewReader(file), client.BulkOptions{}, nil)
 		s.Equal(fmt.Sprint(posts, " <nil>"), done.Posts, err)
 	}
 }
@@ -111,7 +111,7 @@ func TestTheImportOfAnAccountYieldsToOtherMembersButNotToItself(t *testing.T) {
 				fmt.Fprintf(&file, "server%d.example\n", i)
 			}
 			return func() {
-				s.Succeeds(s.As(who, 0).ImportAccounts(s.T.Context(), client.Me, "domains", strings.NewReader(file.String())))
+				s.Succeeds(s.As(who, 0).Import(s.T.Context(), client.Me, "domains", strings.NewReader(file.String())))
 			}
 		}
 		wantPaced(s.T, timeWhile(s, blocks("ada")), timeWhile(s, blocks("bob"), reading(reader, 2)), 4)
@@ -125,7 +125,7 @@ func TestTheRestoreOfAnAccountYieldsToMembers(t *testing.T) {
 		s.Converge()
 		backup := testenv.Must(os.Create(filepath.Join(s.T.TempDir(), "backup")))
 		defer backup.Close()
-		s.Succeeds(operator.BackUp(s.T.Context(), backup, false, nil))
+		s.Succeeds(operator.BackUp(s.T.Context(), backup, client.BackupOptions{}, nil))
 		restore := func() {
 			s.Succeeds(operator.RestoreAccount(s.T.Context(), backup, client.AccountChoice{Account: "dan"}))
 		}

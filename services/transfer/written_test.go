@@ -20,7 +20,7 @@ func exportOf(s *simcluster.Simulation, name string) string {
 	s.T.Helper()
 	s.Converge()
 	var archive bytes.Buffer
-	s.Succeeds(s.As(name, 0).Export(s.T.Context(), client.Me, &archive))
+	s.Succeeds(s.As(name, 0).Export(s.T.Context(), client.Me, "", &archive))
 	return archive.String()
 }
 
@@ -77,12 +77,12 @@ func TestAnExportHasTheReportsThatTheMemberWroteAndNothingOfOthers(t *testing.T)
 			"bob: spam: classified and resolved bob: spam: open]",
 			valuesIn(s, archive, "report", "username", "reason", "comment"))
 		s.Equal("["+warning.ID+": it was a joke]", valuesIn(s, archive, "appeal", "action", "text"))
-		for _, hidden := range []string{"SECRET", "mia", testenv.Must(mia.User(ctx, client.Me)).ID} {
+		for _, hidden := range []string{"SECRET", "mia", testenv.Must(mia.Account(ctx, client.Me)).ID} {
 			if strings.Contains(archive, hidden) {
 				s.T.Errorf("the export reveals %q:\n%s", hidden, archive)
 			}
 		}
-		done := testenv.Must(mia.Import(ctx, client.Me, strings.NewReader(archive)))
+		done := testenv.Must(mia.Import(ctx, client.Me, "", strings.NewReader(archive)))
 		s.Equal("true 2", done.Complete, len(done.Skipped))
 		for _, skip := range done.Skipped {
 			s.Equal(social.SkipNotImportable, skip.Reason)
@@ -104,7 +104,7 @@ func TestAnExportHasTheMembersOwnMessagesAndChannelsExceptRemovedOnes(t *testing
 		archive := exportOf(s, "ada")
 		s.Equal("[news: frost "+private+": psst]", valuesIn(s, archive, "channel-message", "channel", "message"))
 		s.Equal("["+private+": The cellar]", valuesIn(s, archive, "channel", "name", "title"))
-		s.Equal("true", testenv.Must(bob.Import(ctx, client.Me, strings.NewReader(archive))).Complete)
+		s.Equal("true", testenv.Must(bob.Import(ctx, client.Me, "", strings.NewReader(archive))).Complete)
 		s.Equal("[news: not ada's]", valuesIn(s, exportOf(s, "bob"), "channel-message", "channel", "message"))
 	})
 }
@@ -122,7 +122,7 @@ func TestAnExportFailsWhileThePartitionOfAReportIsUnreachable(t *testing.T) {
 		s.Crash(far)
 		time.Sleep(time.Minute)
 		var archive bytes.Buffer
-		err := ada.Export(ctx, client.Me, &archive)
+		err := ada.Export(ctx, client.Me, "", &archive)
 		if client.StatusOf(err) != http.StatusServiceUnavailable || !strings.Contains(err.Error(), "reports") {
 			s.T.Errorf("the export ends with %v, after %s", err, &archive)
 		}

@@ -60,7 +60,7 @@ func DirectPost(text string, to ...string) client.NewPost {
 // OwnersOf returns the numbers of the nodes that own an account.
 func (s *Simulation) OwnersOf(name string) (owners []int) {
 	ring := s.Nodes[0].Store().Ring()
-	ids := ring.Owners(ring.PartitionOf(schema.User(testenv.Must(s.As(name, 0).User(s.T.Context(), "me")).ID).Slot))
+	ids := ring.Owners(ring.PartitionOf(schema.User(testenv.Must(s.As(name, 0).Account(s.T.Context(), "me")).ID).Slot))
 	for i, n := range s.Nodes {
 		if slices.Contains(ids, n.Name) {
 			owners = append(owners, i)

@@ -55,6 +55,11 @@ func (c *Cluster) As(name string, node int) *client.Client {
 	return client.New("http://node", client.WithToken(c.Tokens[name]), client.WithHTTPClient(&http.Client{Transport: c.Nodes[node]}))
 }
 
+// OpenSession logs in on a node, as a visitor.
+func (c *Cluster) OpenSession(node int, name, password string) (client.Session, error) {
+	return c.As(Visitor, node).LogIn(c.T.Context(), client.Login{Username: name, Password: password})
+}
+
 // Join signs accounts up, and keeps their tokens.
 func (c *Cluster) Join(names ...string) {
 	for _, name := range names {

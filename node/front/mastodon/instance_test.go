@@ -36,8 +36,8 @@ func TestInstanceShowsAdminSettings(t *testing.T) {
 	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 3, 2))); err != nil {
 		t.Fatal(err)
 	}
-	former := must(operator.SetCommunityPicture(ctx, bytes.NewReader(picture.Bytes()))).Picture
-	current := must(operator.SetCommunityPicture(ctx, &picture)).Picture
+	former := must(operator.SetCommunityImage(ctx, client.CommunityPicture, bytes.NewReader(picture.Bytes()))).Picture
+	current := must(operator.SetCommunityImage(ctx, client.CommunityPicture, &picture)).Picture
 	if err := operator.LoadMedia(ctx, former.URL, io.Discard); client.StatusOf(err) != http.StatusNotFound {
 		t.Errorf("the former picture: %v", err)
 	}

@@ -44,7 +44,7 @@ func TestRemoteAccountsAndPostsAreShownAsCopies(t *testing.T) {
 		for _, p := range must(ada.Thread(ctx, question, social.PageRequest{})).Descendants {
 			copied = p
 		}
-		check(ada.Repost(ctx, copied.ID))
+		check(ada.Repost(ctx, copied.ID, ""))
 		s.settle()
 		const account = "/@bo@far.example"
 		post, theirs := account+"/"+copied.ID, copied.Origin.Emoji[0].URL

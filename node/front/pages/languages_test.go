@@ -66,8 +66,8 @@ func TestJapanesePagesHaveNoEnglishWords(t *testing.T) {
 		warned := ada.write(client.NewPost{Text: "#茶", ContentWarning: "茶", Quote: picture, Visibility: social.Unlisted})
 		ada.write(client.NewPost{Text: "#茶", Poll: &social.NewPoll{Options: []string{"一", "二"}, EndsAt: time.Now().Add(time.Hour)}})
 		check(ada.Pin(ctx, picture))
-		check(ada.Repost(ctx, picture))
-		must(ada.EditPost(ctx, warned, "緑茶"))
+		check(ada.Repost(ctx, picture, ""))
+		must(ada.EditPost(ctx, warned, client.PostPatch{Text: "緑茶"}))
 		s.settle()
 		names := regexp.MustCompile(`ada|tea\.example|(you@)?example\.social|https|\w{26}|UTC|ALT|RSS|Mastodon|Fediverse|JavaScript`)
 		for _, path := range []string{

@@ -46,8 +46,8 @@ func TestProfileAndThreadShowWhatPostsHave(t *testing.T) {
 		quote := ada.write(client.NewPost{Text: "Good question", Quote: poll})
 		check(ada.Vote(ctx, poll, 1))
 		check(ada.Pin(ctx, first))
-		check(bob.Repost(ctx, first))
-		must(ada.EditPost(ctx, card, "See https://tea.example/brew"))
+		check(bob.Repost(ctx, first, ""))
+		must(ada.EditPost(ctx, card, client.PostPatch{Text: "See https://tea.example/brew"}))
 		s.settle()
 
 		s.get(ok, "/@ada").has(`id="pins"`, `src="`+teapot.URL+`" alt=":teapot:"`, `href="/tags/tea"`, `href="https://ada.example/" rel="me nofollow`, "Good question").
@@ -79,7 +79,7 @@ func TestProfileAndThreadShowWhatPostsHave(t *testing.T) {
 		}
 		check(ada.FeatureTag(ctx, "Tee"))
 		for _, name := range []string{"@ada", "@bob"} {
-			account := "/api/v1/accounts/" + must(ada.User(ctx, name)).ID
+			account := "/api/v1/accounts/" + must(ada.Account(ctx, name)).ID
 			for _, m := range regexp.MustCompile(`"`+origin+`(/[^"\\]*)`).FindAllStringSubmatch(s.get(ok, account+"/statuses").text+s.get(ok, account+"/featured_tags").text, -1) {
 				urls = append(urls, m[1])
 			}
@@ -133,7 +133,7 @@ func TestWarningsStayClosedAndOutOfPreviews(t *testing.T) {
 		warned := ada.write(client.NewPost{Text: "hidden text #film", ContentWarning: "The ending", Media: images[:1]})
 		sensitive := ada.write(client.NewPost{Text: "plain text #film", Sensitive: true, Media: images[1:]})
 		late := ada.write(client.NewPost{Text: "hidden text https://film.example/", Poll: &social.NewPoll{Options: []string{"hidden 1", "hidden 2"}, EndsAt: time.Now().Add(time.Hour)}})
-		must(ada.RevisePost(s.t.Context(), late, client.PostPatch{ContentWarning: new("Added later")}))
+		must(ada.EditPost(s.t.Context(), late, client.PostPatch{ContentWarning: new("Added later")}))
 		quote := ada.write(client.NewPost{Text: "Look", Quote: warned, ReplyTo: sensitive})
 		s.settle()
 		for _, path := range []string{"/@ada", "/@ada/media", "/tags/film", "/@ada/" + warned, "/@ada/" + sensitive, "/@ada/" + late, "/@ada/" + late + "/history", "/@ada/" + quote} {
@@ -167,7 +167,8 @@ func TestHostileTextStaysText(t *testing.T) {
 			Fields: &[]client.ProfileField{{Name: evil, Value: "javascript:alert(1)"}, {Name: "b", Value: "https://a.example/" + evil}},
 		})
 		id := eve.write(client.NewPost{Text: evil + " \uffff\ufffe #evil https://a.example/?q='onmouseover='x javascript://a.example/%0Ax"})
-		must(eve.EditPost(ctx, eve.write(client.NewPost{Text: "x", ReplyTo: id, ContentWarning: evil}), evil))
+		answer := eve.write(client.NewPost{Text: "x", ReplyTo: id, ContentWarning: evil})
+		must(eve.EditPost(ctx, answer, client.PostPatch{Text: evil}))
 		eve.write(client.NewPost{Text: "x", ReplyTo: id, Quote: id, Media: []string{eve.upload(evil)}})
 		eve.write(client.NewPost{Text: "x", ReplyTo: id, Poll: &social.NewPoll{Options: []string{evil, "b"}, EndsAt: time.Now().Add(time.Hour)}})
 		s.settle()
@@ -277,7 +278,7 @@ func TestOnlyCompletePagesAreCached(t *testing.T) {
 			}
 		}
 		s.get(ok, "http://evil.example/").lacks("evil").meta("og:url", "https://tea.example/", "og:title", "Tea Club", "og:description", "All about tea.")
-		must(ada.EditPost(s.t.Context(), id, "second"))
+		must(ada.EditPost(s.t.Context(), id, client.PostPatch{Text: "second"}))
 		s.settle()
 		s.get(ok, "/@ada", "If-None-Match", tags["/@ada"]).has("second")
 

@@ -46,7 +46,8 @@ func TestAPublicObjectCanBeReportedRemovedRestoredAndPurged(t *testing.T) {
 	defer server.Close()
 	operator := client.New(server.URL, client.WithToken(config.Secret{1}.OperatorToken()))
 	as := func(name string) *client.Client {
-		return operator.With(client.WithToken(testenv.Must(client.New(server.URL).LogIn(ctx, name, "correct horse")).Token))
+		login := client.Login{Username: name, Password: "correct horse"}
+		return operator.With(client.WithToken(testenv.Must(client.New(server.URL).LogIn(ctx, login)).Token))
 	}
 	if _, err := as("bob").Report(ctx, social.NewReport{Item: social.Item{Object: "garden/private"}, Reason: "nosy"}); err == nil {
 		t.Error("a private object was reported")

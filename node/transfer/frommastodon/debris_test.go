@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/node/client"
 	"grapevine/services/social"
 )
 
@@ -65,7 +66,7 @@ func TestTheDecisionsOfModeratorsStand(t *testing.T) {
 		f.Equal("suspend", must(operator.ReportsAbout(ctx, "@spam", "resolved", all)).Items[0].Outcome.Action)
 		f.contains(fmt.Sprint(must(operator.AuditLog(ctx, all)), must(operator.RemovedTrends(ctx)), must(operator.Relays(ctx))), "created the domain block bad.example", "scandal", "accepted")
 		for list, subject := range map[social.SignUpList]string{social.BlockedNetworks: "203.0.113.7", social.BlockedMailDomains: "a@spam.example", social.BlockedMailboxes: "S.pam+x@mail.example"} {
-			f.Equal(subject+" 1", subject, len(must(operator.SignUpRulesFor(ctx, list, subject)).Items))
+			f.Equal(subject+" 1", subject, len(must(operator.SignUpRules(ctx, list, subject, client.PageRequest{})).Items))
 		}
 		f.Equal("403 403", f.logIn("spam", password, ""), f.logIn("frozen", password, ""))
 		appeal := must(operator.ReportsAbout(ctx, "@spam", "open", all)).Items[0]

@@ -40,8 +40,10 @@ func TestApplicantsAreToldOfTheDecisionOnce(t *testing.T) {
 			}
 		}
 		apply(w, 0, "silent", "")
-		w.Refused(403, "an email will go to eve@example.org")(outside.LogIn(ctx, "eve", simcluster.Password))
-		w.Refused(403, "no email address to notify")(outside.LogIn(ctx, "silent", simcluster.Password))
+		eve := client.Login{Username: "eve", Password: simcluster.Password}
+		w.Refused(403, "an email will go to eve@example.org")(outside.LogIn(ctx, eve))
+		silent := client.Login{Username: "silent", Password: simcluster.Password}
+		w.Refused(403, "no email address to notify")(outside.LogIn(ctx, silent))
 
 		var moderators sync.WaitGroup
 		for node := range w.Nodes {
@@ -62,7 +64,7 @@ func TestApplicantsAreToldOfTheDecisionOnce(t *testing.T) {
 			w.Equal("rejected the sign-up of "+name, testenv.Must(mia.Moderate(ctx, social.NewAction{Action: social.ActDelete, User: name, Reason: "We are full."})).Summary)
 		}
 		onlyMail(w, "rejected@example.org", "declined your sign-up. The account and your email address were deleted.\n\nWe are full.")
-		w.Succeeds(outside.LogIn(ctx, "eve@example.org", simcluster.Password))
+		w.Succeeds(outside.LogIn(ctx, client.Login{Username: "eve@example.org", Password: simcluster.Password}))
 		w.Moderate(0, social.NewAction{Action: social.ActSuspend, User: "@eve"})
 		w.Succeeds(outside.Appeal(ctx, client.Appeal{Username: "eve@example.org", Password: simcluster.Password, Text: "Sorry"}))
 	})

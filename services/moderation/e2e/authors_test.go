@@ -42,7 +42,7 @@ func TestAuthorsDecideWhatIsInTheirThreads(t *testing.T) {
 		heal := w.Split()
 		w.Succeeds(ada.BlockUser(ctx, client.Me, "@bob"))
 		heal()
-		w.Succeeds(w.As("bob", 0).EditPost(ctx, rude, "ruder"))
+		w.Succeeds(w.As("bob", 0).EditPost(ctx, rude, client.PostPatch{Text: "ruder"}))
 		w.Succeeds(reply("bob", "more", rude))
 		w.Succeeds(reply("bob", "sideways", dull))
 		thread(simcluster.Visitor, "[dull]")
@@ -73,9 +73,10 @@ func TestOldPostsAreDeletedSlowlyWithExceptions(t *testing.T) {
 		left := func() []string {
 			return textsOf(testenv.Must(ada.UserPosts(ctx, client.Me, social.PageRequest{Limit: 100})).Items)
 		}
-		w.Succeeds(ada.Pin(ctx, post("pinned")), ada.Bookmark(ctx, post("saved")), ada.Like(ctx, post("liked")), w.As("bob", 0).Repost(ctx, post("popular")))
+		w.Succeeds(ada.Pin(ctx, post("pinned")), ada.Bookmark(ctx, post("saved")), ada.Like(ctx, post("liked")))
+		w.Succeeds(w.As("bob", 0).Repost(ctx, post("popular"), ""))
 		direct := testenv.Must(ada.Post(ctx, simcluster.DirectPost("direct", "@bob"))).ID
-		w.Succeeds(ada.Repost(ctx, w.PostText("bob", 0, "reposted")))
+		w.Succeeds(ada.Repost(ctx, w.PostText("bob", 0, "reposted"), ""))
 		for range 11 {
 			post("old")
 		}
@@ -109,7 +110,7 @@ func postsOf(w *simcluster.Simulation, name string) []string {
 func TestAFanWhoIsSuspendedOrUnreachableStillKeepsAPost(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		ctx, ada, bob := w.T.Context(), w.As("ada", 0), w.As("bob", 0)
-		w.Succeeds(bob.Like(ctx, w.PostText("ada", 0, "liked")), bob.Repost(ctx, w.PostText("ada", 0, "reposted")))
+		w.Succeeds(bob.Like(ctx, w.PostText("ada", 0, "liked")), bob.Repost(ctx, w.PostText("ada", 0, "reposted"), ""))
 		w.PostText("ada", 0, "ignored")
 		advanceClocks(w, 48*time.Hour)
 		w.Moderate(0, social.NewAction{Action: social.ActSuspend, User: "@bob"})
@@ -146,7 +147,7 @@ func TestAutomaticDeletionWaitsForThePinsOfAnImport(t *testing.T) {
 		w.Succeeds(bob.Pin(ctx, w.PostText("bob", 0, "pinned")), bob.Like(ctx, w.PostText("bob", 0, "liked")))
 		w.PostText("bob", 0, "old")
 		var archive bytes.Buffer
-		w.Succeeds(bob.Export(ctx, client.Me, &archive))
+		w.Succeeds(bob.Export(ctx, client.Me, "", &archive))
 		advanceClocks(w, 48*time.Hour)
 		w.Succeeds(ada.SetAutoDelete(ctx, social.AutoDelete{Days: 1}))
 
@@ -154,7 +155,7 @@ func TestAutomaticDeletionWaitsForThePinsOfAnImport(t *testing.T) {
 		filler := strings.Repeat(`{"type":"like","post":"`+social.NewID(0, time.Now())+`"}`+"\n", 200) // ends a batch
 		rest := archive.String()[len(cutOff):]
 		file := io.MultiReader(strings.NewReader(cutOff+filler), slowReader{}, strings.NewReader(rest))
-		w.Succeeds(ada.Import(ctx, client.Me, file))
+		w.Succeeds(ada.Import(ctx, client.Me, "", file))
 		time.Sleep(2 * time.Minute)
 		w.Equal("[liked pinned]", postsOf(w, "ada"))
 	})
@@ -166,10 +167,10 @@ func TestAnImportedReplyObeysTheReplyPolicy(t *testing.T) {
 		root := w.PostText("ada", 0, "a question")
 		reply := testenv.Must(bob.Post(ctx, client.NewPost{Text: "rude", ReplyTo: root})).ID
 		var archive bytes.Buffer
-		w.Succeeds(bob.Export(ctx, client.Me, &archive))
+		w.Succeeds(bob.Export(ctx, client.Me, "", &archive))
 		w.Succeeds(bob.DeletePost(ctx, reply), ada.SetReplyPolicy(ctx, root, social.ReplyMentioned))
 		w.Settle()
-		w.Equal("1", testenv.Must(w.As("mia", 0).Import(ctx, client.Me, &archive)).Posts)
+		w.Equal("1", testenv.Must(w.As("mia", 0).Import(ctx, client.Me, "", &archive)).Posts)
 		w.Settle()
 		thread := testenv.Must(ada.Thread(ctx, root, social.PageRequest{}))
 		w.Equal("[] 0", textsOf(thread.Descendants), thread.Post.Counts.Replies)

@@ -51,7 +51,7 @@ func TestASuspensionBlocksItsMailboxForAsLongAsItLasts(t *testing.T) {
 			w.Refused(422, "not accepted")(signUp(w, i, "eve", address))
 		}
 		w.Refused(422, "not accepted")(w.As("mia", 4).SetEmail(ctx, "ada+3@example.org", simcluster.Password))
-		w.Refused(403, "suspended until")(visitor.LogIn(ctx, "bob", simcluster.Password))
+		w.Refused(403, "suspended until")(visitor.LogIn(ctx, client.Login{Username: "bob", Password: simcluster.Password}))
 
 		var own, operators strings.Builder
 		ada := social.Credentials{Username: "ada", Password: simcluster.Password}
@@ -66,7 +66,7 @@ func TestASuspensionBlocksItsMailboxForAsLongAsItLasts(t *testing.T) {
 		w.Settle()
 		w.Refused(404, "")(w.Operator().InspectUser(ctx, "@ada"))
 		w.Refused(422, "not accepted")(signUp(w, 3, "eve", "ada@example.org"))
-		w.Succeeds(visitor.LogIn(ctx, "bob", simcluster.Password))
+		w.Succeeds(visitor.LogIn(ctx, client.Login{Username: "bob", Password: simcluster.Password}))
 		w.Succeeds(signUp(w, 4, "eve", "bob+2@example.org"))
 	})
 }
@@ -80,8 +80,10 @@ func TestRulesDecideWhoSignsUp(t *testing.T) {
 			check()
 			w.Succeeds(op.RemoveSignUpRule(ctx, list, rule.ID))
 		}
-		w.Refused(403, "admin")(w.As("mia", 0).SignUpRules(ctx, social.BlockedMailboxes, social.PageRequest{}))
-		during(social.BlockedNetworks, "192.0.2.1", social.EffectNoAccess, func() { w.Refused(403, "network")(w.As("ada", 3).User(ctx, client.Me)) })
+		w.Refused(403, "admin")(w.As("mia", 0).SignUpRules(ctx, social.BlockedMailboxes, "", social.PageRequest{}))
+		during(social.BlockedNetworks, "192.0.2.1", social.EffectNoAccess, func() {
+			w.Refused(403, "network")(w.As("ada", 3).Account(ctx, client.Me))
+		})
 		during(social.BlockedNetworks, "192.0.0.0/18", "", func() { w.Refused(403, "no sign-ups")(signUp(w, 1, "eve", "")) })
 		during(social.BlockedMailDomains, "Spam.example", "", func() {
 			w.Refused(422, "not accepted")(signUp(w, 2, "eve", "eve@mx.spam.example"))
@@ -177,7 +179,9 @@ func TestAnEndLiftsOnlyItsOwnAction(t *testing.T) {
 		heal()
 		for i := range w.Nodes {
 			w.Refused(403, "disabled")(w.As("ada", i).Post(ctx, client.NewPost{Text: "hello"}))
-			w.Equal("true false", testenv.Must(w.As("bob", i).GetPost(ctx, post)).Sensitive, testenv.Must(w.As("bob", i).User(ctx, "@ada")).Disabled)
+			bob := w.As("bob", i)
+			author := testenv.Must(bob.Account(ctx, "@ada"))
+			w.Equal("true false", testenv.Must(bob.GetPost(ctx, post)).Sensitive, author.Disabled)
 		}
 		advanceClocks(w, time.Hour)
 		for i := range w.Nodes {

@@ -22,7 +22,7 @@ func TestAReportKeepsDataForModeratorsUntilItIsResolvedAndAnAppealHasItAgain(t *
 		post := testenv.Must(ada.Post(ctx, client.NewPost{Text: "a run", Data: rudeData})).ID
 		w.Converge()
 		w.Succeeds(bob.Report(ctx, social.NewReport{Post: post, Reason: "other"}))
-		w.Succeeds(ada.RevisePost(ctx, post, client.PostPatch{Data: new(client.Data(mildData))}))
+		w.Succeeds(ada.EditPost(ctx, post, client.PostPatch{Data: new(client.Data(mildData))}))
 		w.Succeeds(ada.BlockUser(ctx, client.Me, "@bob"))
 		w.Converge()
 		acrossBlock := testenv.Must(bob.Report(ctx, social.NewReport{Post: post, Reason: "other"}))
@@ -68,12 +68,12 @@ func TestTheRemovalOfAProfileIncludesItsDataAndAnAppealBringsItBack(t *testing.T
 		profile := social.Item{Profile: true}
 		removal := w.Moderate(0, social.NewAction{Action: social.ActRemove, User: "@ada", Item: profile})
 		waitingReports(w, 0)
-		w.Equal("", testenv.Must(bob.User(ctx, "@ada")).Data)
+		w.Equal("", testenv.Must(bob.Account(ctx, "@ada")).Data)
 
 		w.Succeeds(ada.Appeal(ctx, client.Appeal{Action: removal.ID, Text: "sorry"}))
 		w.Moderate(0, social.NewAction{Action: social.ActRestore, Report: waitingReports(w, 1)[0].ID})
 		w.Converge()
-		w.Equal(rudeData, testenv.Must(bob.User(ctx, "@ada")).Data)
+		w.Equal(rudeData, testenv.Must(bob.Account(ctx, "@ada")).Data)
 	})
 }
 
@@ -84,7 +84,7 @@ func TestOnlyModeratorsSeeTheDataOfASuspendedAccount(t *testing.T) {
 		post := testenv.Must(ada.Post(ctx, client.NewPost{Text: "a run", Data: rudeData})).ID
 		w.Moderate(0, social.NewAction{Action: social.ActSuspend, User: user})
 		w.Converge()
-		w.Refused(http.StatusNotFound, "")(bob.User(ctx, user))
+		w.Refused(http.StatusNotFound, "")(bob.Account(ctx, user))
 		w.Refused(http.StatusNotFound, "")(bob.GetPost(ctx, post))
 		w.Equal("[]", testenv.Must(bob.UsersByID(ctx, user)))
 		w.Equal(mildData, testenv.Must(mia.InspectUser(ctx, user)).Data)

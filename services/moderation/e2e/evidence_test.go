@@ -88,7 +88,10 @@ func TestWhateverIsPublishedCanBeReportedRemovedAndRestoredOnAppeal(t *testing.T
 			{social.NewReport{Post: post}, func(c *client.Client) (any, error) { return c.Home(ctx, page) }},
 			{social.NewReport{Item: social.Item{Message: message.ID}}, func(c *client.Client) (any, error) { return c.Channel(ctx, "lobby", page) }},
 			{social.NewReport{Item: social.Item{Channel: channel.Name}}, func(c *client.Client) (any, error) { return c.Channels(ctx) }},
-			{social.NewReport{User: "@ada", Item: social.Item{Profile: true}}, func(c *client.Client) (any, error) { return c.User(ctx, "@ada") }},
+			{
+				social.NewReport{User: "@ada", Item: social.Item{Profile: true}},
+				func(c *client.Client) (any, error) { return c.Account(ctx, "@ada") },
+			},
 		} {
 			isShown := func(want bool) {
 				w.Settle()
@@ -104,7 +107,8 @@ func TestWhateverIsPublishedCanBeReportedRemovedAndRestoredOnAppeal(t *testing.T
 			isShown(true)
 		}
 		advanceClocks(w, 50*time.Hour)
-		for _, url := range []string{testenv.Must(ada.GetPost(ctx, post)).Media[0].URL, testenv.Must(ada.User(ctx, client.Me)).Avatar} {
+		avatar := testenv.Must(ada.Account(ctx, client.Me)).Avatar
+		for _, url := range []string{testenv.Must(ada.GetPost(ctx, post)).Media[0].URL, avatar} {
 			w.Succeeds(w.As("bob", 2).LoadMedia(ctx, url, io.Discard))
 		}
 

@@ -65,7 +65,7 @@ func TestFilesOfReportedPostAreKeptForModeratorsUntilReportCloses(t *testing.T) 
 		r := testenv.Must(w.As("bob", 1).Report(ctx, social.NewReport{Post: deleted, Reason: "obscene"}))
 		other := testenv.Must(w.As("bob", 2).Report(ctx, social.NewReport{Post: edited, Reason: "obscene"}))
 		w.Succeeds(ada.DeletePost(ctx, deleted))
-		w.Succeeds(ada.RevisePost(ctx, edited, client.PostPatch{Media: &[]string{}}))
+		w.Succeeds(ada.EditPost(ctx, edited, client.PostPatch{Media: &[]string{}}))
 		advanceClocks(w, 26*time.Hour) // unreferenced files are deleted by now
 
 		for i := range 5 {
@@ -135,7 +135,7 @@ func TestCountsMatchLists(t *testing.T) {
 			w.Succeeds(c.Follow(ctx, client.Me, "@ada"))
 			w.Succeeds(ada.Follow(ctx, client.Me, "@"+name))
 			w.Succeeds(c.Like(ctx, post))
-			w.Succeeds(c.Repost(ctx, post))
+			w.Succeeds(c.Repost(ctx, post, ""))
 			w.Succeeds(c.Vote(ctx, post, choice))
 			w.Succeeds(c.Post(ctx, client.NewPost{Text: "an answer", ReplyTo: post}))
 		}

@@ -42,7 +42,7 @@ func TestAReportedPostIsRemovedWhileANodeIsDead(t *testing.T) {
 		w.Settle()
 		w.Equal(r.ID, testenv.Must(w.As("bob", 0).Report(ctx, social.NewReport{Post: post, Reason: "spam!"})).ID)
 		w.Succeeds(w.As("eve", 1).Report(ctx, social.NewReport{Post: post, Reason: "an ad"}))
-		w.Succeeds(w.As("ada", 0).EditPost(ctx, post, "harmless"))
+		w.Succeeds(w.As("ada", 0).EditPost(ctx, post, client.PostPatch{Text: "harmless"}))
 		queue := waitingReports(w, 1)
 		w.Equal("2 ada spam buy grapes", len(queue), queue[1].Username, queue[1].Reason, queue[1].Text)
 		first := testenv.Must(w.As("mia", 0).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1}))
@@ -143,14 +143,14 @@ func TestSuspensionOverridesActionsDuringSplit(t *testing.T) {
 				w.Succeeds(w.As("ada", there).SchedulePost(ctx, client.NewPost{Text: "late grapes"}, time.Now().Add(3*time.Minute)))
 				w.Succeeds(w.As("ada", there).UpdateUser(ctx, client.Me, client.UserPatch{Username: new("anew")}))
 				w.Succeeds(w.As("ada", there).SetPassword(ctx, client.Me, client.NewPassword{Current: simcluster.Password, New: "another password"}))
-				w.Tokens["ada"] = testenv.Must(w.As(simcluster.Visitor, there).LogIn(ctx, "anew", "another password")).Token
+				w.Tokens["ada"] = testenv.Must(w.OpenSession(there, "anew", "another password")).Token
 				w.Moderate(there, social.NewAction{Action: social.ActRestore, User: "@anew"})
 				heal()
 				time.Sleep(3 * time.Minute)
 				for i := range 3 {
 					w.Refused(401, "suspended")(w.As("ada", i).CurrentSession(ctx))
-					w.Refused(403, "the rules")(w.As(simcluster.Visitor, i).LogIn(ctx, "anew", "another password"))
-					w.Refused(404, "")(w.As("bob", i).User(ctx, "@anew"))
+					w.Refused(403, "the rules")(w.OpenSession(i, "anew", "another password"))
+					w.Refused(404, "")(w.As("bob", i).Account(ctx, "@anew"))
 					w.Equal("[0 0 0 0] 0 2", finds(w, "bob", i), testenv.Must(w.As("bob", i).UnreadNotifications(ctx)).Count, len(testenv.Must(w.As("bob", i).Users(ctx, social.PageRequest{})).Items))
 				}
 
@@ -161,7 +161,7 @@ func TestSuspensionOverridesActionsDuringSplit(t *testing.T) {
 				w.Settle()
 				w.Equal("[2 2 1 1] 1", finds(w, "bob", 0), testenv.Must(w.As("bob", 0).UnreadNotifications(ctx)).Count)
 				w.Refused(401, "log in again")(w.As("ada", 0).CurrentSession(ctx))
-				w.Succeeds(w.As(simcluster.Visitor, 0).LogIn(ctx, "anew", "another password"))
+				w.Succeeds(w.As(simcluster.Visitor, 0).LogIn(ctx, client.Login{Username: "anew", Password: "another password"}))
 			})
 		})
 	}
@@ -249,10 +249,10 @@ func TestWordsAreBlockedOrHeldOnEveryNode(t *testing.T) {
 			ada := w.As("ada", i)
 			unwanted(ada.Post(ctx, client.NewPost{Text: spam}))
 			unwanted(ada.Post(ctx, client.NewPost{Text: "x", ContentWarning: spam}))
-			unwanted(ada.EditPost(ctx, post, spam))
+			unwanted(ada.EditPost(ctx, post, client.PostPatch{Text: spam}))
 			unwanted(ada.UpdateUser(ctx, client.Me, client.UserPatch{Bio: new(spam)}))
 			unwanted(ada.Publish(ctx, client.NewMessage{Channel: "news", Message: spam}))
-			w.Refused(422, "approval")(ada.EditPost(ctx, post, "grapes"))
+			w.Refused(422, "approval")(ada.EditPost(ctx, post, client.PostPatch{Text: "grapes"}))
 			w.Refused(422, "approval")(ada.Post(ctx, client.NewPost{Text: "grapes @bob", Visibility: social.Direct}))
 			w.Equal("true", errors.Is(simcluster.ErrorOf(ada.Post(ctx, client.NewPost{Text: "sweet grapes", Key: "once"})), client.ErrHeld))
 		}
@@ -326,8 +326,8 @@ func TestSignUpIsOpenByInvitationByApprovalOrClosed(t *testing.T) {
 		w.Tokens["eve"] = eve.Session.Token
 		w.Equal("pending I live here", eve.Standing, waitingReports(w, 1)[0].Reason, testenv.Must(join(1, "dan", testenv.Must(mia.Invite(ctx, social.NewInvite{})).Code)).Standing)
 		w.Refused(403, "pending")(w.As("eve", 1).Post(ctx, client.NewPost{Text: "hello"}))
-		w.Refused(403, "approval")(w.As(simcluster.Visitor, 1).LogIn(ctx, "eve", simcluster.Password))
-		w.Refused(404, "")(w.As("bob", 1).User(ctx, "@eve"))
+		w.Refused(403, "approval")(w.OpenSession(1, "eve", simcluster.Password))
+		w.Refused(404, "")(w.As("bob", 1).Account(ctx, "@eve"))
 		w.Moderate(2, social.NewAction{Action: social.ActApprove, User: "@eve"})
 		w.PostText("eve", 1, "hello")
 		w.Equal("0", len(waitingReports(w, 0)))

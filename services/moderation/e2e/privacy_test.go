@@ -27,7 +27,9 @@ func TestFollowConcurrentWithLockBecomesRequest(t *testing.T) {
 				ada, bob := w.As("ada", 1), w.As("bob", 2)
 				w.Succeeds(w.As("mia", 2).GetPost(ctx, post))
 				w.Refused(404, "")(bob.GetPost(ctx, post))
-				w.Equal("bob follow_request", testenv.Must(ada.FollowRequests(ctx, social.PageRequest{})).Items[0].Username, testenv.Must(ada.Notifications(ctx, social.PageRequest{})).Items[0].Kind)
+				requests := testenv.Must(ada.FollowRequests(ctx, social.PageRequest{}))
+				notified := testenv.Must(ada.Notifications(ctx, social.PageRequest{}, client.NotificationOptions{}))
+				w.Equal("bob follow_request", requests.Items[0].Username, notified.Items[0].Kind)
 				w.Succeeds(ada.ApproveFollower(ctx, "@bob"))
 				w.Succeeds(bob.GetPost(ctx, post))
 				w.Settle()
@@ -102,7 +104,8 @@ func TestAuthorCannotRemoveModeratorsCover(t *testing.T) {
 	simcluster.Scattered.WithCommunity(t, func(w *simcluster.Simulation) {
 		post := w.PostText("ada", 0, "look")
 		w.Moderate(0, social.NewAction{Action: social.ActMarkSensitive, Post: post})
-		p := testenv.Must(w.As("ada", 0).RevisePost(w.T.Context(), post, client.PostPatch{Sensitive: new(false), ContentWarning: new("food")}))
+		patch := client.PostPatch{Sensitive: new(false), ContentWarning: new("food")}
+		p := testenv.Must(w.As("ada", 0).EditPost(w.T.Context(), post, patch))
 		w.Moderate(0, social.NewAction{Action: social.ActRestore, Post: post})
 		w.Equal("true food false", p.Sensitive, p.ContentWarning, testenv.Must(w.As("bob", 0).GetPost(w.T.Context(), post)).Sensitive)
 	})

@@ -142,37 +142,37 @@ func TestAGrantedAppealShowsAPostAsItWas(t *testing.T) {
 		ctx, ada, bob, page := w.T.Context(), w.As("ada", 0), w.As("bob", 1), social.PageRequest{}
 		poll := &social.NewPoll{Options: []string{"yes", "no"}, EndsAt: time.Now().AddDate(0, 0, 20)}
 		post := testenv.Must(ada.Post(ctx, client.NewPost{Text: "rude?", Poll: poll})).ID
-		w.Succeeds(ada.EditPost(ctx, post, "rude, #art?"))
+		w.Succeeds(ada.EditPost(ctx, post, client.PostPatch{Text: "rude, #art?"}))
 		w.Succeeds(bob.Post(ctx, client.NewPost{Text: "a reply", ReplyTo: post}))
-		w.Succeeds(bob.Like(ctx, post), bob.Repost(ctx, post), bob.Bookmark(ctx, post), bob.Vote(ctx, post, 1))
+		w.Succeeds(bob.Like(ctx, post), bob.Repost(ctx, post, ""), bob.Bookmark(ctx, post), bob.Vote(ctx, post, 1))
 		w.Succeeds(ada.Pin(ctx, post), ada.SetReplyPolicy(ctx, post, social.ReplyFollowers))
 		w.Moderate(0, social.NewAction{Action: social.ActMarkSensitive, Post: post})
 		shown := func() string {
 			w.Settle()
 			return string(testenv.Must(json.Marshal([]any{
 				testenv.Must(bob.Thread(ctx, post, page)), testenv.Must(bob.PostHistory(ctx, post, page)),
-				testenv.Must(bob.Likes(ctx, post, page)), testenv.Must(bob.Bookmarks(ctx, page)),
+				testenv.Must(bob.Likes(ctx, post, page)), testenv.Must(bob.Bookmarks(ctx, page, client.SavedOptions{})),
 				testenv.Must(bob.Pins(ctx, "@ada")), testenv.Must(bob.Tagged(ctx, "art", page)),
 				testenv.Must(bob.UserPosts(ctx, client.Me, page)).Items[:2],
 			})))
 		}
 		notified := func() (kinds []social.NotificationKind) {
-			for _, n := range testenv.Must(ada.EachNotification(ctx, page)).Items {
+			for _, n := range testenv.Must(ada.Notifications(ctx, page, client.NotificationOptions{Ungrouped: true})).Items {
 				kinds = append(kinds, n.Kind)
 			}
 			return kinds
 		}
 		before, notifications := shown(), fmt.Sprint(notified())
 		var archive bytes.Buffer
-		w.Succeeds(ada.Export(ctx, client.Me, &archive))
+		w.Succeeds(ada.Export(ctx, client.Me, "", &archive))
 
 		removal := w.Moderate(0, social.NewAction{Action: social.ActRemove, Post: post})
 		w.Settle()
 		w.Refused(404, "")(bob.GetPost(ctx, post))
-		w.Equal("[] [a reply]", testenv.Must(bob.Bookmarks(ctx, page)).Items,
+		w.Equal("[] [a reply]", testenv.Must(bob.Bookmarks(ctx, page, client.SavedOptions{})).Items,
 			textsOf(testenv.Must(bob.UserPosts(ctx, client.Me, page)).Items))
 		w.Equal(fmt.Sprint(len(notified())), testenv.Must(ada.UnreadNotifications(ctx)).Count)
-		imported := testenv.Must(ada.Import(ctx, client.Me, &archive))
+		imported := testenv.Must(ada.Import(ctx, client.Me, "", &archive))
 		w.Equal("0 true", imported.Posts, strings.Contains(fmt.Sprint(imported.Skipped), "removed"))
 		w.SkipTime(50 * time.Hour)
 		time.Sleep(time.Minute)
@@ -188,7 +188,8 @@ func TestARemovedPostIsDeletedWhenItCanNoLongerBeAppealed(t *testing.T) {
 		w.Succeeds(w.As("bob", 0).Like(w.T.Context(), post))
 		traces := []string{schema.Like(post, "").Sort} // how the keys of its likes and files begin
 		w.Settle()
-		notified := testenv.Must(w.As("ada", 0).EachNotification(w.T.Context(), social.PageRequest{}))
+		each := client.NotificationOptions{Ungrouped: true}
+		notified := testenv.Must(w.As("ada", 0).Notifications(w.T.Context(), social.PageRequest{}, each))
 		traces = append(traces, notified.Items[0].ID)
 		w.Moderate(0, social.NewAction{Action: social.ActRemove, Post: post})
 		w.Settle()
@@ -291,7 +292,8 @@ func TestAGrantedAppealPutsNotificationsBackWithoutPushingThem(t *testing.T) {
 			post := w.PostText("ada", 0, "hello @bob")
 			notified := func() (ids []string) {
 				w.Settle()
-				for _, n := range testenv.Must(w.As("bob", 1).EachNotification(ctx, social.PageRequest{})).Items {
+				each := client.NotificationOptions{Ungrouped: true}
+				for _, n := range testenv.Must(w.As("bob", 1).Notifications(ctx, social.PageRequest{}, each)).Items {
 					ids = append(ids, n.ID)
 				}
 				return ids

@@ -171,7 +171,8 @@ func (b *bench) deliveries(ctx context.Context, author person, readers []person,
 func listen(ctx context.Context, c *client.Client, channel string, ready chan<- struct{}, out chan<- arrival) error {
 	last, seen := "", map[string]bool{}
 	for {
-		err := c.Stream(ctx, []string{channel}, last, func(e client.StreamEvent) error {
+		options := client.StreamOptions{Channels: []string{channel}, After: last}
+		err := c.Stream(ctx, options, func(e client.StreamEvent) error {
 			if last == "" {
 				ready <- struct{}{} // buffered: every stream signals once
 			}

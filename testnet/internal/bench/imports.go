@@ -70,7 +70,7 @@ func (t *target) timeImport(ctx context.Context, posts int) (time.Duration, erro
 	source := unique("old")
 	file, operator := oldCommunity(source, posts), t.nodes.All()[0].With(client.WithToken(t.Operator))
 	began := time.Now()
-	done, err := operator.Bulk(ctx, file, source, false, func(social.BulkLine) {})
+	done, err := operator.Bulk(ctx, file, client.BulkOptions{Source: source}, func(social.BulkLine) {})
 	if err == nil && (!done.Complete || done.Refused > 0) {
 		err = fmt.Errorf("the import is incomplete: %+v", done)
 	}

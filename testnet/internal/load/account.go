@@ -59,7 +59,7 @@ func LogIn(ctx context.Context, nodes *loadgen.Nodes, username, password string)
 }
 
 func logIn(ctx context.Context, c *client.Client, username, password string) (Account, error) {
-	session, err := c.With(client.WithSession("")).LogIn(ctx, username, password)
+	session, err := c.With(client.WithSession("")).LogIn(ctx, client.Login{Username: username, Password: password})
 	return Account{session.User.ID, session.Token}, err
 }
 

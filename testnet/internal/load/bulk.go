@@ -113,7 +113,8 @@ func (c Config) inBulk(ctx context.Context, operator string, p part) (Phase, err
 	err := loadgen.Retry(ctx, RetryTimeout, func() (err error) {
 		for _, node := range c.Nodes.Order() {
 			file := p.file(meter)
-			done, err = node.With(client.WithToken(operator)).Bulk(ctx, file, "testnet-"+c.Data.Kind, true, func(l social.BulkLine) {
+			options := client.BulkOptions{Source: "testnet-" + c.Data.Kind, IDs: true}
+			done, err = node.With(client.WithToken(operator)).Bulk(ctx, file, options, func(l social.BulkLine) {
 				if wrong == nil {
 					wrong = p.note(l.Line-1, l)
 				}

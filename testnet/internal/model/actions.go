@@ -170,7 +170,7 @@ func (p *Player) reposts(ctx context.Context, user, _ string) error {
 	}
 	var made social.Post
 	return p.perform(ctx, user, "repost", w.visibility.Open(), func(c *client.Client) error {
-		if err := c.Repost(ctx, w.id); err != nil {
+		if err := c.Repost(ctx, w.id, ""); err != nil {
 			return err
 		}
 		page, err := c.UserPosts(ctx, user, social.PageRequest{Limit: social.MaxPage})
@@ -198,7 +198,7 @@ func (p *Player) edits(ctx context.Context, user, other string) error {
 	}
 	words := p.text(other)
 	return p.perform(ctx, user, "edit", len(p.Model.posts[id].votes) == 0 || words == p.Model.posts[id].text(), func(c *client.Client) error {
-		_, err := c.EditPost(ctx, id, words)
+		_, err := c.EditPost(ctx, id, client.PostPatch{Text: words})
 		return err
 	}, func() { p.Model.edit(id, words) })
 }
@@ -269,7 +269,7 @@ func (p *Player) reads(ctx context.Context, user, _ string) error {
 	time.Sleep(propagationTime) // hidden notifications cannot be polled for
 	want := fmt.Sprint(views(singles(inbox)))
 	return p.perform(ctx, user, "read", true, func(c *client.Client) error {
-		shown, err := p.Model.notices(ctx, c.EachNotification)
+		shown, err := p.Model.notices(ctx, c, client.NotificationOptions{Ungrouped: true})
 		if err != nil {
 			return err
 		}
@@ -353,7 +353,7 @@ func (p *Player) takesOffList(ctx context.Context, user, other string) error {
 func (p *Player) renamesList(ctx context.Context, user, _ string) error {
 	title := p.title()
 	return p.onList(ctx, "rename list", user, true, func(c *client.Client, id string) error {
-		_, err := c.RenameList(ctx, id, title)
+		_, err := c.UpdateList(ctx, id, client.ListPatch{Title: new(title)})
 		return err
 	}, func(l *list) { l.title = title })
 }

@@ -53,7 +53,7 @@ func (p *Player) restricts(ctx context.Context, id, _ string) error {
 		return err
 	}
 	return p.perform(ctx, "", "log in", true, func(c *client.Client) error {
-		s, err := c.LogIn(ctx, u.name, p.passwords[u.id])
+		s, err := c.LogIn(ctx, client.Login{Username: u.name, Password: p.passwords[u.id]})
 		p.tokens[u.id] = s.Token
 		return err
 	}, func() {})

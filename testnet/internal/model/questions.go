@@ -261,8 +261,14 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 		m.people(ctx, "follow requests", m.applicants(viewer), func(c *client.Client, pageReq social.PageRequest) (users, error) {
 			return c.FollowRequests(ctx, pageReq)
 		}),
-		m.timeline(ctx, "bookmarks", m.where(viewer, func(p *post) bool { return p.bookmarks[viewer] }), func(c *client.Client, pageReq social.PageRequest) (posts, error) { return c.Bookmarks(ctx, pageReq) }),
-		m.timeline(ctx, "likes", m.where(viewer, func(p *post) bool { return p.likes[viewer] }), func(c *client.Client, pageReq social.PageRequest) (posts, error) { return c.Liked(ctx, pageReq) }),
+		m.timeline(ctx, "bookmarks", m.where(viewer, func(p *post) bool { return p.bookmarks[viewer] }),
+			func(c *client.Client, pageReq social.PageRequest) (posts, error) {
+				return c.Bookmarks(ctx, pageReq, client.SavedOptions{})
+			}),
+		m.timeline(ctx, "likes", m.where(viewer, func(p *post) bool { return p.likes[viewer] }),
+			func(c *client.Client, pageReq social.PageRequest) (posts, error) {
+				return c.Liked(ctx, pageReq, client.SavedOptions{})
+			}),
 		{"muted words", func(c *client.Client) (any, error) { return c.MutedWords(ctx) }, client.MutedWords{Words: []string{u.mutedWord}}},
 		m.people(ctx, "blocks", sorted(u.blocks), func(c *client.Client, pageReq social.PageRequest) (users, error) {
 			return c.Blocks(ctx, viewer, pageReq)
@@ -281,7 +287,7 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 		{"preferences", func(c *client.Client) (any, error) { return c.NotificationPreferences(ctx) }, m.preferences(viewer)},
 		{"export", func(c *client.Client) (any, error) {
 			var file bytes.Buffer
-			if err := c.Export(ctx, viewer, &file); err != nil {
+			if err := c.Export(ctx, viewer, "", &file); err != nil {
 				return nil, err
 			}
 			return exported(&file)
@@ -306,19 +312,17 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 		return qs
 	}
 	inbox, unread := m.inbox(viewer), m.unread(viewer)
-	list := func(what string, list func(*client.Client, context.Context, social.PageRequest) (client.NotificationPage, error), expected [][]notice) question {
+	list := func(what string, o client.NotificationOptions, expected [][]notice) question {
 		return question{what, func(c *client.Client) (any, error) {
-			shown, err := m.notices(ctx, func(ctx context.Context, pageReq social.PageRequest) (client.NotificationPage, error) {
-				return list(c, ctx, pageReq)
-			})
+			shown, err := m.notices(ctx, c, o)
 			return shownViews(shown), err
 		}, views(expected)}
 	}
 	return append(qs,
-		list("notifications", (*client.Client).Notifications, groups(inbox)),
-		list("each notification", (*client.Client).EachNotification, singles(inbox)),
+		list("notifications", client.NotificationOptions{}, groups(inbox)),
+		list("each notification", client.NotificationOptions{Ungrouped: true}, singles(inbox)),
 		question{"unread", func(c *client.Client) (any, error) {
-			page, err := c.Notifications(ctx, social.PageRequest{Limit: 1})
+			page, err := c.Notifications(ctx, social.PageRequest{Limit: 1}, client.NotificationOptions{})
 			if err != nil {
 				return nil, err
 			}
@@ -435,9 +439,11 @@ func view(p social.Post) []any {
 }
 
 // notices reads all pages of an inbox.
-func (m *Model) notices(ctx context.Context, list func(context.Context, social.PageRequest) (client.NotificationPage, error)) ([]social.Notification[*social.Post], error) {
+func (m *Model) notices(
+	ctx context.Context, c *client.Client, o client.NotificationOptions,
+) ([]social.Notification[*social.Post], error) {
 	return loadgen.All(ctx, m.PageSize, 0, func(pageReq social.PageRequest) (social.Page[social.Notification[*social.Post]], error) {
-		page, err := list(ctx, pageReq)
+		page, err := c.Notifications(ctx, pageReq, o)
 		return page.Page, err
 	})
 }

@@ -146,7 +146,7 @@ func (c *Crowd) post(ctx context.Context, via *loadgen.Nodes, p *Person, text st
 // Edit changes the text of a post.
 func (c *Crowd) Edit(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note, text string) {
 	c.change(ctx, via, p, n, Entry{Action: Edit, Text: text}, func(ctx context.Context, at *client.Client) error {
-		_, err := at.EditPost(ctx, n.ID, text)
+		_, err := at.EditPost(ctx, n.ID, client.PostPatch{Text: text})
 		return err
 	})
 }

@@ -40,7 +40,7 @@ func (w *world) populate() *circle {
 	must(bob.Befriend(ctx, client.Me, ada.id))
 
 	c.photo = w.post(ada, client.NewPost{Text: "a photo", Media: []string{must(ada.Upload(ctx, picture(64), "grey")).ID}})
-	must(ada.EditPost(ctx, c.photo.ID, "a photo of #tea for @cy"))
+	must(ada.EditPost(ctx, c.photo.ID, client.PostPatch{Text: "a photo of #tea for @cy"}))
 	poll := w.post(ada, client.NewPost{Text: "which?", Poll: &social.NewPoll{Options: []string{"green", "black"}, EndsAt: time.Now().Add(24 * time.Hour)}})
 	w.post(ada, client.NewPost{Text: "for followers", Visibility: social.Followers})
 	w.post(ada, client.NewPost{Text: "@bob psst", Visibility: social.Direct})
@@ -49,8 +49,8 @@ func (w *world) populate() *circle {
 	w.post(bob, client.NewPost{Text: "look", Quote: c.photo.ID})
 	his := w.post(bob, client.NewPost{Text: "hello @ada"})
 	w.post(ada, client.NewPost{Text: "hello", ReplyTo: his.ID})
-	w.do(bob.Like(ctx, c.photo.ID), cy.Like(ctx, c.photo.ID), bob.Repost(ctx, c.photo.ID), bob.Vote(ctx, poll.ID, 1),
-		ada.Like(ctx, his.ID), ada.Repost(ctx, his.ID), ada.Pin(ctx, c.photo.ID))
+	w.do(bob.Like(ctx, c.photo.ID), cy.Like(ctx, c.photo.ID), bob.Repost(ctx, c.photo.ID, ""), bob.Vote(ctx, poll.ID, 1),
+		ada.Like(ctx, his.ID), ada.Repost(ctx, his.ID, ""), ada.Pin(ctx, c.photo.ID))
 	c.list, c.theirs = must(ada.CreateList(ctx, client.NewList{Title: "close"})).ID, must(bob.CreateList(ctx, client.NewList{Title: "his"})).ID
 	w.do(ada.AddToList(ctx, c.list, bob.id), bob.AddToList(ctx, c.theirs, ada.id))
 	must(ada.SchedulePost(ctx, client.NewPost{Text: "tomorrow"}, time.Now().Add(24*time.Hour)))
@@ -65,7 +65,7 @@ func (c *circle) shown() map[string]string {
 		note := func(what string) func(any, error) {
 			return func(v any, err error) { all[name+": "+what] = fmt.Sprint(string(must(json.Marshal(v))), err) }
 		}
-		note("profile")(m.User(ctx, "@ada"))
+		note("profile")(m.Account(ctx, "@ada"))
 		note("her posts")(m.UserPosts(ctx, c.ada.id, page))
 		note("his posts")(m.UserPosts(ctx, c.bob.id, page))
 		note("pins")(m.Pins(ctx, c.ada.id))
@@ -81,12 +81,12 @@ func (c *circle) shown() map[string]string {
 		note("followed hashtags")(m.FollowedTags(ctx))
 		note("her list")(m.ListMembers(ctx, c.list, page))
 		note("his list")(m.ListMembers(ctx, c.theirs, page))
-		note("notifications")(m.EachNotification(ctx, page))
+		note("notifications")(m.Notifications(ctx, page, client.NotificationOptions{Ungrouped: true}))
 		note("unread")(m.UnreadNotifications(ctx))
 		note("conversations")(m.Conversations(ctx, page))
 		note("scheduled")(m.Jobs(ctx, social.PostsQueue, social.JobWaiting, page))
 		note("search")(len(must(m.SearchPosts(ctx, social.Search{Query: "photo"}, page)).Items), nil)
-		u, _ := m.User(ctx, c.ada.id)
+		u, _ := m.Account(ctx, c.ada.id)
 		for what, url := range map[string]string{"photo": c.photo.Media[0].URL, "avatar": u.Avatar} {
 			var file bytes.Buffer
 			err := m.LoadMedia(ctx, url, &file)
@@ -173,7 +173,7 @@ func TestWhatOthersHaveEndedSinceTheBackupStaysEnded(t *testing.T) {
 			w.do(m.Follow(ctx, client.Me, c.ada.id), c.ada.Follow(ctx, client.Me, m.id), m.Like(ctx, c.photo.ID))
 		}
 		his, rude := w.post(c.bob, client.NewPost{Text: "regretted", ReplyTo: c.photo.ID}), w.post(c.ada, client.NewPost{Text: "rude"})
-		w.do(c.ada.Like(ctx, his.ID), c.ada.Repost(ctx, his.ID))
+		w.do(c.ada.Like(ctx, his.ID), c.ada.Repost(ctx, his.ID, ""))
 		must(w.operator(1).SetRole(ctx, c.ada.id, social.RoleAdmin))
 		backup := w.backUp()
 
@@ -190,9 +190,11 @@ func TestWhatOthersHaveEndedSinceTheBackupStaysEnded(t *testing.T) {
 			ada := w.logIn("ada")
 			w.equal("[cy eve] [bob eve]", names(ada.Followers(ctx, client.Me, page)), names(ada.Following(ctx, client.Me, page)))
 			w.equal("[ada] [] []", names(dan.Blocks(ctx, client.Me, page)), names(c.bob.ListMembers(ctx, c.theirs, page)), names(c.cy.FollowRequests(ctx, page)))
-			w.equal("{3 0 1 1} [hello @ada]", *must(c.bob.GetPost(ctx, c.photo.ID)).Counts, texts(ada.Liked(ctx, page)))
+			liked := texts(ada.Liked(ctx, page, client.SavedOptions{}))
+			w.equal("{3 0 1 1} [hello @ada]", *must(c.bob.GetPost(ctx, c.photo.ID)).Counts, liked)
 			_, err := ada.GetPost(ctx, rude.ID)
-			w.equal("404 6 false", client.StatusOf(err), len(texts(ada.UserPosts(ctx, client.Me, page))), must(ada.User(ctx, client.Me)).Role == social.RoleAdmin)
+			isAdmin := must(ada.Account(ctx, client.Me)).Role == social.RoleAdmin
+			w.equal("404 6 false", client.StatusOf(err), len(texts(ada.UserPosts(ctx, client.Me, page))), isAdmin)
 		}
 	})
 }
@@ -209,7 +211,7 @@ func TestADamagedAccountGetsBackWhatIsMissingAndKeepsWhatIsNew(t *testing.T) {
 
 		done := w.restore(backup, "ada")
 		w.equal("lovelace false 1 1 0 1", done.Username, done.Deleted, done.Posts, done.Following, done.Followers, done.Requested)
-		u := must(ada.User(ctx, client.Me)) // she is still logged in
+		u := must(ada.Account(ctx, client.Me)) // she is still logged in
 		w.equal(`{"cups":2}`, u.Data)
 		w.equal("Ada L. tea newer", u.DisplayName, u.Bio, texts(ada.UserPosts(ctx, client.Me, page))[0])
 		w.equal("{2 1 1 1} [bob]", *must(c.bob.GetPost(ctx, c.photo.ID)).Counts, names(ada.ListMembers(ctx, c.list, page)))
@@ -284,7 +286,7 @@ func TestARestoreDoesNotUndoWhatModeratorsHaveRemovedSince(t *testing.T) {
 				time.Sleep(2 * time.Minute)
 				w.restore(backup, "ada")
 				ada = w.logIn("ada")
-				u := must(ada.User(w.ctx, client.Me))
+				u := must(ada.Account(w.ctx, client.Me))
 				w.equal("(removed)", u.Bio, u.Data, u.Avatar, must(ada.Channels(w.ctx)).Items[0].Title)
 			})
 		})

@@ -34,7 +34,7 @@ func (w *world) status(_ any, err error) int { return client.StatusOf(err) }
 // resetPassword checks that the password no longer works, and has the operator reset it.
 func (w *world) resetPassword(name string) member {
 	w.t.Helper()
-	w.equal("401", w.status(w.at(2, "").LogIn(w.ctx, name, password)))
+	w.equal("401", w.status(w.at(2, "").LogIn(w.ctx, client.Login{Username: name, Password: password})))
 	w.do(w.at(2, "").ResetPassword(w.ctx, must(w.operator(1).GiveResetCode(w.ctx, "@"+name, true)).Code, password))
 	return w.logIn(name)
 }
@@ -66,7 +66,7 @@ func TestWhatAnAccountHasClosedSinceTheBackupStaysClosed(t *testing.T) {
 		must(ada.UpdateWebhook(ctx, hooks[1].ID, social.WebhookPatch{URL: new("https://hooks.example/elsewhere")}))
 		must(ada.UpdateUser(ctx, client.Me, client.UserPatch{Locked: new(true), Unindexed: new(true)}))
 		must(ada.SetPostingDefaults(ctx, social.PostingDefaultsPatch{Visibility: new(social.Followers)}))
-		must(ada.RevisePost(ctx, c.photo.ID, client.PostPatch{ContentWarning: new("food")}))
+		must(ada.EditPost(ctx, c.photo.ID, client.PostPatch{ContentWarning: new("food")}))
 		must(w.operator(1).Moderate(ctx, social.NewAction{Action: social.ActMarkSensitive, Post: marked.ID, Reason: "gory"}))
 		w.settle()
 		w.deleteAccount(ada)
@@ -75,7 +75,7 @@ func TestWhatAnAccountHasClosedSinceTheBackupStaysClosed(t *testing.T) {
 		w.equal("0", w.restore(backup, "ada").Rows)
 		ada = w.logIn("ada")
 		w.equal("403 404 0", client.StatusOf(bob.Follow(ctx, client.Me, ada.id)), w.status(bob.GetPost(ctx, private.ID)), w.status(cy.GetPost(ctx, private.ID)))
-		u := must(ada.User(ctx, client.Me))
+		u := must(ada.Account(ctx, client.Me))
 		w.equal("true true false followers", u.Locked, u.Unindexed, u.Unsearchable, must(ada.PostingDefaults(ctx)).Visibility)
 		w.equal("[bob pest] [dan] 1", names(ada.Blocks(ctx, client.Me, page)), names(ada.Mutes(ctx, client.Me, page)), len(must(ada.BlockedDomains(ctx, client.Me)).Items))
 		w.equal("2 1 0", len(must(ada.Webhooks(ctx, page)).Items), w.hooked(cy), len(must(ada.Jobs(ctx, social.PostsQueue, social.JobWaiting, page)).Items))
@@ -94,7 +94,7 @@ func TestCredentialsThatWereReplacedSinceTheBackupOpenNothing(t *testing.T) {
 			return must(m.EnableTwoFactor(ctx, must(totp.GenerateCode(secret, time.Now())))).Codes
 		}
 		logInWith := func(code string) int {
-			return w.status(w.at(2, "").LogInAs(ctx, client.Login{Username: "cy", Password: password, Code: code}))
+			return w.status(w.at(2, "").LogIn(ctx, client.Login{Username: "cy", Password: password, Code: code}))
 		}
 		must(w.Node(1).Store().Write(ctx, store.Write{Mutations: []store.Mutation{schema.Set(schema.Credential(cy.id), schema.Text(schema.FieldEmail, "cy@example.org"))}}))
 		codes, backup := addFactor(cy), w.backUp()
@@ -108,7 +108,7 @@ func TestCredentialsThatWereReplacedSinceTheBackupOpenNothing(t *testing.T) {
 		}
 		for _, name := range []string{"ada", "bob"} {
 			w.notes(w.restore(backup, name), "grapevine user reset @"+name, "grapevine user role")
-			w.equal("0", must(w.resetPassword(name).User(ctx, client.Me)).Role.Rank())
+			w.equal("0", must(w.resetPassword(name).Account(ctx, client.Me)).Role.Rank())
 		}
 		w.notes(w.restore(backup, "cy"), "email address was removed")
 		sent := w.mails.Load()

@@ -125,12 +125,12 @@ func (w *world) signUp(name string) member {
 	w.members++
 	node := w.members%nodes + 1
 	made := must(w.at(node, "").SignUp(w.ctx, client.SignUp{Username: name, Password: password}))
-	return member{w.at(node, made.Session.Token), must(w.at(node, made.Session.Token).User(w.ctx, client.Me)).ID}
+	return member{w.at(node, made.Session.Token), must(w.at(node, made.Session.Token).Account(w.ctx, client.Me)).ID}
 }
 
 func (w *world) logIn(name string) member {
-	c := w.at(2, must(w.at(2, "").LogIn(w.ctx, name, password)).Token)
-	return member{c, must(c.User(w.ctx, client.Me)).ID}
+	c := w.at(2, must(w.at(2, "").LogIn(w.ctx, client.Login{Username: name, Password: password})).Token)
+	return member{c, must(c.Account(w.ctx, client.Me)).ID}
 }
 
 func (w *world) post(m member, n client.NewPost) social.Post { return must(m.Post(w.ctx, n)) }
@@ -139,7 +139,7 @@ func (w *world) backUp() io.ReadSeeker {
 	w.settle()
 	f := must(os.Create(filepath.Join(w.t.TempDir(), "backup")))
 	w.t.Cleanup(func() { f.Close() })
-	must(w.operator(1).BackUp(w.ctx, f, false, nil))
+	must(w.operator(1).BackUp(w.ctx, f, client.BackupOptions{}, nil))
 	return f
 }
 

@@ -139,7 +139,7 @@ func (c *cluster) rotate(replace ...string) {
 func (c *cluster) backUp() []byte {
 	f := must(os.Create(filepath.Join(c.TempDir(), "backup")))
 	defer f.Close()
-	must(c.operator().BackUp(c.Context(), f, false, nil))
+	must(c.operator().BackUp(c.Context(), f, client.BackupOptions{}, nil))
 	return must(os.ReadFile(f.Name()))
 }
 
@@ -215,7 +215,8 @@ func (c *cluster) expectKept(a account, except ...secrets.Group) {
 	c.Helper()
 	ctx := c.Context()
 	time.Sleep(time.Minute) // for a new code
-	api := c.as(must(c.as("").LogInAs(ctx, client.Login{Username: a.name, Password: password, Code: must(totp.GenerateCode(a.factor, time.Now()))})).Token)
+	login := client.Login{Username: a.name, Password: password, Code: must(totp.GenerateCode(a.factor, time.Now()))}
+	api := c.as(must(c.as("").LogIn(ctx, login)).Token)
 	must(api.UserPosts(ctx, a.id, social.PageRequest{Cursor: a.cursor}))
 	federationKey, pushKey := c.publicKeys(a)
 	_, s3, _ := c.last().Objects().Authenticate(ctx, a.s3.AccessKey)
@@ -262,9 +263,10 @@ func TestTheOldSecretMakesNoValidToken(t *testing.T) {
 		c.rotate()
 		time.Sleep(time.Minute)
 		feedKey := must(changes.NewKeys(oldSecret.Key(changes.KeyPurpose)).Encode(changes.Key{Application: "thief", Until: time.Now().Add(time.Hour)}))
+		login := client.Login{Username: "ada", Password: password}
 		for what, accepted := range map[string]bool{
 			"the operator token":           c.accepts("/v1/cluster/secret", oldSecret.OperatorToken()),
-			"a new login":                  c.accepts("/v1/users/me", must(thief.as("").LogIn(ctx, "ada", password)).Token),
+			"a new login":                  c.accepts("/v1/users/me", must(thief.as("").LogIn(ctx, login)).Token),
 			"a token of an existing login": c.accepts("/v1/users/me", must(thief.as(ada.Token).Renew(ctx)).Token),
 			"the token of an app":          c.accepts("/api/v1/accounts/verify_credentials", thief.authorize("ada")),
 			"an application key":           c.acceptsFeedKey(feedKey),
@@ -318,7 +320,8 @@ func TestARestoreWithAnotherSecretSaysWhatIsLostAndKeepsSecondFactorsOn(t *testi
 		}
 		time.Sleep(time.Minute)
 		for code, want := range map[string]string{"": "is required", must(totp.GenerateCode(ada.factor, time.Now())): "must be a recovery code", ada.recovery[0]: "<nil>"} {
-			if _, err := other.as("").LogInAs(t.Context(), client.Login{Username: "ada", Password: password, Code: code}); !strings.Contains(fmt.Sprint(err), want) {
+			login := client.Login{Username: "ada", Password: password, Code: code}
+			if _, err := other.as("").LogIn(t.Context(), login); !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("with the code %q: got %v, want %s", code, err, want)
 			}
 		}

@@ -74,16 +74,16 @@ func TestTheShowcaseIsOnTheFirstPagesAndPassesTheCheck(t *testing.T) {
 		want("described pictures", "2 true", len(home[3].Media), home[3].Media[0].Description != "")
 		want("an open poll", "4 true", home[4].Poll.Voters, home[4].Poll.EndsAt.After(time.Now()))
 		var kinds []social.NotificationKind
-		for _, n := range testenv.Must(visitor.Notifications(ctx, client.PageRequest{})).Items {
+		for _, n := range testenv.Must(visitor.Notifications(ctx, client.PageRequest{}, client.NotificationOptions{})).Items {
 			kinds = append(kinds, n.Kind)
 		}
 		slices.Sort(kinds)
 		want("notifications", "[follow mention]", kinds)
 		for _, name := range []string{"magda", Admin} {
-			want("the mark of "+name, "Sample data", (*testenv.Must(visitor.User(ctx, "@"+name)).Fields)[0].Name)
+			want("the mark of "+name, "Sample data", (*testenv.Must(visitor.Account(ctx, "@"+name)).Fields)[0].Name)
 		}
 
-		want("the role", "admin", testenv.Must(admin.User(ctx, client.Me)).Role)
+		want("the role", "admin", testenv.Must(admin.Account(ctx, client.Me)).Role)
 		reports := testenv.Must(admin.Reports(ctx, social.ReportOpen, client.PageRequest{})).Items
 		want("a report", "1 "+spammer, len(reports), reports[0].Username)
 	})

@@ -126,7 +126,7 @@ func (f *federation) memberEdits(v visit) error {
 	if id == "" {
 		return nil
 	}
-	_, err := v.api.EditPost(f.ctx, id, text)
+	_, err := v.api.EditPost(f.ctx, id, client.PostPatch{Text: text})
 	return err
 }
 
@@ -163,7 +163,7 @@ func (f *federation) memberRelates(v visit) error {
 	case end && r.kind == "Like":
 		return v.api.Unlike(f.ctx, target)
 	case begin:
-		return v.api.Repost(f.ctx, target)
+		return v.api.Repost(f.ctx, target, "")
 	case end:
 		return v.api.Unrepost(f.ctx, target)
 	}

@@ -34,11 +34,11 @@ func (n *featureUser) useSecondFactors() {
 		}
 		n.do(n.newNode, f.guest, "a login with a second factor", func(c *client.Client) (string, error) {
 			login := client.Login{Username: f.name, Password: passwordOf(f.name)}
-			if _, err := c.LogInAs(n.ctx, login); err == nil {
+			if _, err := c.LogIn(n.ctx, login); err == nil {
 				return "", errors.New("it needs no code")
 			}
 			login.Code = f.code(time.Now().Add(codePeriod))
-			_, err := c.LogInAs(n.ctx, login)
+			_, err := c.LogIn(n.ctx, login)
 			return "", err
 		})
 	}

@@ -94,7 +94,7 @@ func (n *featureUser) exercisePair(ann, ben string) {
 		return p.ID, err
 	})
 	notifications := func(ctx context.Context, c *client.Client) (any, error) {
-		return c.Notifications(ctx, social.PageRequest{})
+		return c.Notifications(ctx, social.PageRequest{}, client.NotificationOptions{})
 	}
 	if posted {
 		n.expect("the notification of the mention", a, post, notifications)
@@ -125,7 +125,9 @@ func (n *featureUser) exercisePair(ann, ben string) {
 		return "", err
 	})
 	if ok {
-		n.expect("the new name", a, a.ID, func(ctx context.Context, c *client.Client) (any, error) { return c.User(ctx, "@"+name) })
+		n.expect("the new name", a, a.ID, func(ctx context.Context, c *client.Client) (any, error) {
+			return c.Account(ctx, "@"+name)
+		})
 	}
 }
 

@@ -246,7 +246,7 @@ func (r *rig) forget(ctx context.Context, index int, wipe bool) error {
 	}
 	return r.until(ctx, forgetWithin, func(ctx context.Context) error {
 		return r.atAnother(index, func(c *client.Client) error {
-			_, err := c.Forget(ctx, gone.ID)
+			_, err := c.Forget(ctx, gone.ID, client.RemovalOptions{})
 			return err
 		})
 	})

@@ -60,7 +60,7 @@ func awaitEvent(ctx context.Context, c *client.Client, after string, wanted func
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	errFound := errors.New("found")
-	err = c.Stream(ctx, []string{"home"}, after, func(e client.StreamEvent) error {
+	err = c.Stream(ctx, client.StreamOptions{Channels: []string{"home"}, After: after}, func(e client.StreamEvent) error {
 		if found = e; wanted(e) {
 			return errFound
 		}

@@ -209,7 +209,9 @@ func (u *upgrade) finish(ctx context.Context) error {
 // restartNode restarts a node, once all nodes report that this is safe.
 func (u *upgrade) restartNode(ctx context.Context, index int) error {
 	for _, n := range u.load.nodes.All() {
-		err := u.rig.until(ctx, settleWithin, func(ctx context.Context) error { return n.ReadyForRestart(ctx) })
+		err := u.rig.until(ctx, settleWithin, func(ctx context.Context) error {
+			return n.Ready(ctx, client.ReadyOptions{ForRestart: true})
+		})
 		if err != nil {
 			return err
 		}
