@@ -47,7 +47,7 @@ var layers = [][]string{
 		"services/transfer/restore", "services/transfer/takeover", "testnet/routetable",
 	},
 	7: {"node", "node/transfer/frommastodon"},
-	8: {"testnet/...", "testnet/simcluster", "testnet/realnode", "testnet/browsertest"},
+	8: {"testnet/...", "testnet/simcluster", "testnet/realnode", "testnet/browsertest", "testnet/cranfield"},
 	9: {"cmd/grapevine"},
 }
 
@@ -70,7 +70,7 @@ var families = [][]string{
 var helpers = []string{
 	"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest",
 	"testnet/signintest", "testnet/pgtest", "testnet/simcluster", "testnet/realnode", "testnet/browsertest",
-	"testnet/routetable",
+	"testnet/routetable", "testnet/cranfield",
 }
 
 // boundary restricts an import to a few packages.
@@ -98,7 +98,7 @@ var boundaries = []boundary{
 		"Badger stays behind store.Engine; the benchmark measures it bare as its baseline"},
 	{"github.com/tidwall/btree", []string{"store/memdb", "store/badgerdb"}, false,
 		"an ordered map outside an engine would duplicate stored data"},
-	{"github.com/blevesearch/...", []string{"services/discovery/search/segments"}, false,
+	{"github.com/blevesearch/...", []string{"testnet/comparisons"}, false,
 		"a test compares with bleve's ranking; the ranking itself is ours, so that it is the same on all nodes"},
 	{"github.com/blevesearch/snowballstem/...", []string{"services/discovery/search/text"}, false,
 		"one package tokenizes text for search"},
@@ -114,7 +114,7 @@ var boundaries = []boundary{
 		"backups are written through archive.Storage, whatever stores them"},
 	{"github.com/minio/minio-go/v7/pkg/signer", []string{"node/front/s3", "testnet/internal/bench"}, false,
 		"one package knows the signatures of S3; the benchmark signs as a client"},
-	{"github.com/versity/...", []string{"node/front/s3", "testnet/internal/peers"}, false,
+	{"github.com/versity/...", []string{"node/front/s3", "testnet/internal/cmd/bench"}, false,
 		"the protocol of S3 stays behind services/integrations/objects; the library has state of its own, so simulated nodes cannot have it"},
 	{"github.com/gen2brain/...", []string{"cmd/grapevine"}, false,
 		"these decoders can be neither interrupted nor bounded, so they run in a process of their own"},
@@ -136,7 +136,7 @@ var boundaries = []boundary{
 		"one package reads the catalogues, so that every message is found and translated"},
 	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,
 		"services write messages, and do not know how they travel"},
-	{"modernc.org/...", []string{"node/transfer/sqlreplica", "testnet/internal/peers"}, false,
+	{"modernc.org/...", []string{"node/transfer/sqlreplica", "testnet/internal/cmd/bench"}, false,
 		"one package writes to external databases; the benchmark prepares GoToSocial's; a cluster itself needs none"},
 	{"github.com/danielgtaylor/huma/...", []string{"node/httpapi"}, false,
 		"services do not know that they are served over HTTP"},

@@ -19,7 +19,6 @@ require (
 	github.com/anishathalye/porcupine v1.3.1 // tests: checks histories of transactions for linearizability
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.10 // the S3 types in versitygw's interfaces
 	github.com/bbrks/go-blurhash v1.2.0 // placeholders shown while an image loads
-	github.com/blevesearch/bleve/v2 v2.6.4 // tests: the baseline for search ranking
 	github.com/blevesearch/snowballstem v0.9.0 // stemming for search
 	github.com/chromedp/cdproto v0.162.10 // tests: the types of Chromium's DevTools protocol
 	github.com/chromedp/chromedp v0.25.2 // tests: drives Chromium
@@ -38,10 +37,9 @@ require (
 	github.com/go-webauthn/webauthn v0.19.0 // passkeys and security keys
 	github.com/gofiber/fiber/v3 v3.7.0 // the HTTP framework that versitygw requires
 	github.com/golang-jwt/jwt/v5 v5.5.0 // VAPID signatures for Web Push
-	github.com/gomodule/redigo v1.9.3 // Redis client, for comparative benchmarks
 	github.com/hashicorp/go-msgpack/v2 v2.1.5 // decodes memberlist's messages, to reject harmful ones
 	github.com/hashicorp/memberlist v0.7.0 // membership and failure detection (SWIM)
-	github.com/jackc/pgx/v5 v5.14.1 // PostgreSQL client, for SQL replicas, takeovers and comparative benchmarks
+	github.com/jackc/pgx/v5 v5.14.1 // PostgreSQL client, for SQL replicas and takeovers
 	github.com/jedib0t/go-pretty/v6 v6.10.0 // tables in the terminal
 	github.com/klauspost/compress v1.21.1 // compression of backups and responses
 	github.com/kovidgoyal/imaging v1.12.0 // ICC colour profiles, and JPEG with unusual chroma subsampling
@@ -82,7 +80,6 @@ require (
 	go.yaml.in/yaml/v3 v3.0.6 // the config file, with line numbers in errors, and Mastodon's settings
 	go4.org/netipx v0.0.0-20260823151212-3075585bcbeb // turns a range of IP addresses into networks
 	golang.org/x/crypto v0.62.0 // argon2id, bcrypt for imported passwords, and the ACME client
-	golang.org/x/exp v0.0.0-20261211212107-2c960c75c82f // tests: apidiff compares the public packages with the last release
 	golang.org/x/image v0.49.0 // WebP and thumbnails
 	golang.org/x/net v0.65.0 // HTML parsing and charsets for link previews, IDNA, header validation, connection limits
 	golang.org/x/oauth2 v0.38.0 // single sign-on: the authorization code flow
@@ -91,7 +88,6 @@ require (
 	golang.org/x/term v0.49.0 // detects a terminal
 	golang.org/x/text v0.45.0 // Unicode normalization of searches, names, hashtags and passwords; language tags and numbers by locale
 	golang.org/x/time v0.16.0 // rate limits
-	google.golang.org/grpc v1.86.0 // etcd client, for comparative benchmarks
 	google.golang.org/protobuf v1.36.12 // validates Badger's manifest before Badger opens it
 	modernc.org/sqlite v1.64.0 // SQLite replicas, without cgo
 	mvdan.cc/xurls/v2 v2.7.0 // finds URLs in text
@@ -135,23 +131,6 @@ require (
 	github.com/benbjohnson/clock v1.3.5 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
 	github.com/bits-and-blooms/bitset v1.24.4 // indirect
-	github.com/blevesearch/bleve_index_api v1.4.1 // indirect
-	github.com/blevesearch/geo v0.2.8 // indirect
-	github.com/blevesearch/go-faiss v1.1.5 // indirect
-	github.com/blevesearch/go-porterstemmer v1.0.3 // indirect
-	github.com/blevesearch/gtreap v0.1.1 // indirect
-	github.com/blevesearch/mmap-go v1.2.0 // indirect
-	github.com/blevesearch/scorch_segment_api/v2 v2.4.11 // indirect
-	github.com/blevesearch/segment v0.9.1 // indirect
-	github.com/blevesearch/upsidedown_store_api v1.0.2 // indirect
-	github.com/blevesearch/vellum v1.2.1 // indirect
-	github.com/blevesearch/zapx/v11 v11.4.3 // indirect
-	github.com/blevesearch/zapx/v12 v12.4.3 // indirect
-	github.com/blevesearch/zapx/v13 v13.4.3 // indirect
-	github.com/blevesearch/zapx/v14 v14.4.3 // indirect
-	github.com/blevesearch/zapx/v15 v15.4.3 // indirect
-	github.com/blevesearch/zapx/v16 v16.3.4 // indirect
-	github.com/blevesearch/zapx/v17 v17.2.5 // indirect
 	github.com/boombuler/barcode v1.0.1-0.20190219062509-6c824513bacc // indirect
 	github.com/cayleygraph/quad v1.3.0 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
@@ -172,7 +151,6 @@ require (
 	github.com/goccy/go-json v0.12.0 // indirect
 	github.com/gofiber/schema v1.10.2 // indirect
 	github.com/gofiber/utils/v2 v2.6.5 // indirect
-	github.com/golang/snappy v1.0.0 // indirect
 	github.com/google/btree v1.1.3 // indirect
 	github.com/google/flatbuffers v25.12.19+incompatible // indirect
 	github.com/google/go-tpm v0.9.8 // indirect
@@ -194,10 +172,8 @@ require (
 	github.com/ipfs/go-cid v0.6.2 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
-	github.com/jackc/puddle/v2 v2.2.4 // indirect
 	github.com/jackpal/go-nat-pmp v1.1.0 // indirect
 	github.com/jbenet/go-temp-err-catcher v0.1.0 // indirect
-	github.com/json-iterator/go v1.1.12 // indirect
 	github.com/klauspost/cpuid/v2 v2.4.2 // indirect
 	github.com/klauspost/crc32 v1.3.0 // indirect
 	github.com/koron/go-ssdp v0.9.2 // indirect
@@ -223,8 +199,6 @@ require (
 	github.com/minio/xxml v0.0.3 // indirect
 	github.com/mitchellh/colorstring v0.0.0-20190213212951-d06e56a500db // indirect
 	github.com/mitchellh/go-homedir v1.1.0 // indirect
-	github.com/modern-go/concurrent v0.0.0-20180306012644-bacd9c7ef1dd // indirect
-	github.com/modern-go/reflect2 v1.0.2 // indirect
 	github.com/molecule-man/go-brrr v1.3.1 // indirect
 	github.com/mr-tron/base58 v1.3.0 // indirect
 	github.com/mschoch/smat v0.2.0 // indirect
@@ -265,14 +239,13 @@ require (
 	github.com/twpayne/go-geom v1.6.1 // indirect
 	github.com/valyala/bytebufferpool v1.0.0 // indirect
 	github.com/x448/float16 v0.8.4 // indirect
-	go.etcd.io/bbolt v1.4.0 // indirect
 	go.opentelemetry.io/auto/sdk v1.2.1 // indirect
 	go.opentelemetry.io/otel v1.47.0 // indirect
 	go.opentelemetry.io/otel/log v1.47.0 // indirect
 	go.opentelemetry.io/otel/metric v1.47.0 // indirect
 	go.opentelemetry.io/otel/trace v1.47.0 // indirect
+	golang.org/x/exp v0.0.0-20261211212107-2c960c75c82f // indirect
 	golang.org/x/tools v0.54.0 // indirect
-	google.golang.org/genproto/googleapis/rpc v0.0.0-20260921155816-b14227669459 // indirect
 	gopkg.in/ini.v1 v1.67.3 // indirect
 	lukechampine.com/blake3 v1.4.1 // indirect
 	modernc.org/libc v1.80.1 // indirect

@@ -63,7 +63,7 @@ type Config struct {
 	Duration   time.Duration // of each measurement in each round
 	Dir        string        // for temporary data of the storage baselines
 	Baseline   []string      // arguments that make this program call Serve
-	Gateway    []string      // arguments that make it call peers.ServeGateway
+	Gateway    []string      // arguments that make it serve for peers.StartGateway
 	Only       []string      // names from Parts; empty means all that can be measured
 	Peers      bool          // also measure etcd, PostgreSQL, Redis and GoToSocial, or nginx and versitygw
 	Files      bool          // measure files instead of posts
@@ -99,9 +99,8 @@ type bench struct {
 	*target   // the first cluster, used by parts that do not compare clusters
 	targets   []*target
 	baselines []*baselineProcess // as many as nodes, so that they get an equal share of the cores
-	etcd      *peers.Etcd        // nil unless Peers is set; likewise homes
-	homes     *peers.Homes
-	gts       *peers.GoToSocial // nil unless it is being measured
+	databases *peers.Databases   // nil unless Peers is set
+	gts       *peers.GoToSocial  // nil unless it is being measured
 	report    Report
 	shown     int // lines of the report
 

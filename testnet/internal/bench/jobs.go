@@ -32,10 +32,8 @@ func (b *bench) jobs(ctx context.Context) error {
 		defer conns.close()
 		return loadgen.Loop(ctx, workers, d, func(_ context.Context, worker, _ int) error { return doJob(conns[worker], owner.Token) })
 	}}
-	baselines, err := b.table(ctx)
-	if err != nil {
-		return err
-	}
+	job := peers.Workload{Operation: peers.Job, Clients: workers, Text: payload}
+	baselines := b.peer("a table in PostgreSQL, FOR UPDATE SKIP LOCKED", 0, job)
 	if err := b.interleave(ctx, append([]*series{done}, baselines...)...); err != nil {
 		return err
 	}
@@ -65,31 +63,6 @@ func doJob(c *conn, token string) error {
 	}
 	_, err = c.call(render("POST", "/v1/jobs/"+leased.Items[0].ID+"/complete", token, body))
 	return err
-}
-
-// table returns the series that jobs are compared with, if there are peers.
-func (b *bench) table(ctx context.Context) ([]*series, error) {
-	if b.homes == nil {
-		return nil, nil
-	}
-	table, err := b.homes.Jobs(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return []*series{{name: "a table in PostgreSQL, FOR UPDATE SKIP LOCKED", role: "peer", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
-		return loadgen.Loop(ctx, workers, d, func(ctx context.Context, _, _ int) error { return doRow(ctx, table) })
-	}}}, nil
-}
-
-func doRow(ctx context.Context, table *peers.Jobs) error {
-	if err := table.Add(ctx, payload); err != nil {
-		return err
-	}
-	id, _, err := table.Lease(ctx)
-	if err != nil {
-		return err
-	}
-	return table.Complete(ctx, id)
 }
 
 // wake measures the time from a request that adds a job until a worker waiting at another node has

@@ -5,10 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-
-	"github.com/versity/versitygw/backend/meta"
-	"github.com/versity/versitygw/backend/posix"
-	"github.com/versity/versitygw/embedgw"
 )
 
 // Gateway is versitygw with its posix backend: an object store on one disk, which serves the same
@@ -17,11 +13,11 @@ type Gateway struct {
 	Addr, Access, Secret string
 
 	dir    string
-	server *server
+	server *Server
 }
 
 // StartGateway starts a gateway that stores its data in a new directory below dir. Command makes
-// this program call ServeGateway with the arguments that follow it.
+// this program serve it, from the arguments that follow: its directory, address, access key and secret.
 func StartGateway(ctx context.Context, dir string, command []string) (*Gateway, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -31,35 +27,18 @@ func StartGateway(ctx context.Context, dir string, command []string) (*Gateway, 
 		return nil, err
 	}
 	g := &Gateway{Access: "benchmark", Secret: "benchmark-secret", dir: dir}
-	free, err := ports(1)
+	free, err := Ports(1)
 	if err == nil {
 		g.Addr = fmt.Sprint("127.0.0.1:", free[0])
-		g.server, err = start("", dir, self, append(command, filepath.Join(dir, "data"), g.Addr, g.Access, g.Secret)...)
+		g.server, err = Start("", dir, self, append(command, filepath.Join(dir, "data"), g.Addr, g.Access, g.Secret)...)
 	}
 	if err == nil {
-		err = g.server.await(ctx, answers(g.Addr))
+		err = g.server.Await(ctx, answers(g.Addr))
 	}
 	if err != nil {
 		return nil, joinClose(err, g)
 	}
 	return g, nil
-}
-
-// ServeGateway is the gateway's process. Its arguments are those that StartGateway adds.
-func ServeGateway(ctx context.Context, args []string) error {
-	dir := args[0]
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	disk, err := posix.New(dir, meta.XattrMeta{}, posix.PosixOpts{})
-	if err != nil {
-		return err
-	}
-	const most = 10_000
-	return embedgw.RunVersityGW(ctx, disk, &embedgw.Config{
-		Ports: []string{args[1]}, RootUserAccess: args[2], RootUserSecret: args[3],
-		MaxConnections: most, MaxRequests: most, MultipartMaxParts: most, KeepAlive: true, Quiet: true,
-	})
 }
 
 // Close stops the server.

@@ -16,8 +16,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-
-	_ "modernc.org/sqlite" // the driver for GoToSocial's database
 )
 
 // goToSocialSettings are GoToSocial's defaults, with SQLite, except that it does not log requests,
@@ -51,7 +49,7 @@ type GoToSocial struct {
 	scheme, host string
 	roots        string
 	password     string // of all accounts
-	server       *server
+	server       *Server
 }
 
 // StartGoToSocial starts the gotosocial in PATH under a host name, with its data in a new directory
@@ -69,7 +67,7 @@ func StartGoToSocial(ctx context.Context, dir, host, roots string) (_ *GoToSocia
 	if g.program, err = filepath.EvalSymlinks(g.program); err != nil {
 		return nil, err
 	}
-	free, err := ports(1)
+	free, err := Ports(1)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +88,9 @@ func StartGoToSocial(ctx context.Context, dir, host, roots string) (_ *GoToSocia
 }
 
 func (g *GoToSocial) start(ctx context.Context) (err error) {
-	if g.server, err = start("", g.dir, "env", "SSL_CERT_FILE="+g.roots, g.program, "--config-path", "config.yaml", "server", "start"); err != nil {
+	g.server, err = Start("", g.dir,
+		"env", "SSL_CERT_FILE="+g.roots, g.program, "--config-path", "config.yaml", "server", "start")
+	if err != nil {
 		return err
 	}
 	// It compiles SQLite and migrates its database first, and answers 503 meanwhile.
@@ -182,8 +182,9 @@ func (g *GoToSocial) PID() int { return g.server.cmd.Process.Pid }
 
 // ApproveAll confirms, approves and unlocks the accounts that have signed up. Its CLI would need a
 // process for each, so this changes the database while the server is stopped.
+// The program must link a driver for SQLite.
 func (g *GoToSocial) ApproveAll(ctx context.Context) error {
-	err := g.server.close()
+	err := g.server.Close()
 	if g.server = nil; err != nil {
 		return err
 	}

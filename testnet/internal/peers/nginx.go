@@ -34,7 +34,7 @@ http {
 type Nginx struct {
 	Addr   string
 	dir    string
-	server *server
+	server *Server
 }
 
 // StartNginx starts nginx with the files in a new directory.
@@ -62,7 +62,7 @@ func (n *Nginx) start(ctx context.Context, files map[string][]byte) error {
 			return err
 		}
 	}
-	free, err := ports(1)
+	free, err := Ports(1)
 	if err != nil {
 		return err
 	}
@@ -71,10 +71,10 @@ func (n *Nginx) start(ctx context.Context, files map[string][]byte) error {
 	if err := os.WriteFile(settings, fmt.Appendf(nil, nginxSettings, n.dir, n.Addr), 0o600); err != nil {
 		return err
 	}
-	if n.server, err = start("", n.dir, "nginx", "-p", n.dir, "-c", settings, "-g", "daemon off;"); err != nil {
+	if n.server, err = Start("", n.dir, "nginx", "-p", n.dir, "-c", settings, "-g", "daemon off;"); err != nil {
 		return err
 	}
-	return n.server.await(ctx, answers(n.Addr))
+	return n.server.Await(ctx, answers(n.Addr))
 }
 
 // answers returns a function that reports whether something listens at an address.

@@ -23,19 +23,19 @@ import (
 // startTimeout is how long a server may take to start.
 const startTimeout = 30 * time.Second
 
-// server is a running program.
-type server struct {
+// Server is a running program.
+type Server struct {
 	cmd    *exec.Cmd
 	output bytes.Buffer
 	ended  chan struct{}
 }
 
-// start runs a program until close is called. If this process is root and account is given, the
+// Start runs a program until Close is called. If this process is root and account is given, the
 // program runs as that user.
-func start(account, dir, program string, args ...string) (*server, error) {
-	s := &server{cmd: exec.Command(program, args...), ended: make(chan struct{})}
+func Start(account, dir, program string, args ...string) (*Server, error) {
+	s := &Server{cmd: exec.Command(program, args...), ended: make(chan struct{})}
 	s.cmd.Dir, s.cmd.Stdout, s.cmd.Stderr = dir, &s.output, &s.output
-	if err := as(s.cmd, account, dir); err != nil {
+	if err := As(s.cmd, account, dir); err != nil {
 		return nil, err
 	}
 	s.cmd.SysProcAttr.Setpgid = true // so that its workers end with it
@@ -49,9 +49,9 @@ func start(account, dir, program string, args ...string) (*server, error) {
 	return s, nil
 }
 
-// as makes a command run as another user, who then owns dir. It does nothing unless this
+// As makes a command run as another user, who then owns dir. It does nothing unless this
 // process is root.
-func as(cmd *exec.Cmd, account, dir string) error {
+func As(cmd *exec.Cmd, account, dir string) error {
 	cmd.SysProcAttr = new(syscall.SysProcAttr)
 	if account == "" || os.Geteuid() != 0 {
 		return nil
@@ -72,13 +72,13 @@ func as(cmd *exec.Cmd, account, dir string) error {
 	return os.Chown(dir, uid, gid)
 }
 
-// await calls ready until it succeeds.
-func (s *server) await(ctx context.Context, ready func(context.Context) error) error {
+// Await calls ready until it succeeds.
+func (s *Server) Await(ctx context.Context, ready func(context.Context) error) error {
 	return s.awaitFor(ctx, startTimeout, ready)
 }
 
-// awaitFor is await for a server that needs more time.
-func (s *server) awaitFor(ctx context.Context, startTimeout time.Duration, ready func(context.Context) error) error {
+// awaitFor is Await for a server that needs more time.
+func (s *Server) awaitFor(ctx context.Context, startTimeout time.Duration, ready func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	again := time.NewTicker(50 * time.Millisecond)
@@ -98,8 +98,8 @@ func (s *server) awaitFor(ctx context.Context, startTimeout time.Duration, ready
 	}
 }
 
-// close kills the program, since its data is no longer needed.
-func (s *server) close() error {
+// Close kills the program, since its data is no longer needed.
+func (s *Server) Close() error {
 	err := syscall.Kill(-s.cmd.Process.Pid, syscall.SIGKILL)
 	<-s.ended
 	if errors.Is(err, syscall.ESRCH) {
@@ -109,10 +109,10 @@ func (s *server) close() error {
 }
 
 // end closes a server that may not have started, and removes its directory.
-func end(s *server, dir string) error {
+func end(s *Server, dir string) error {
 	var err error
 	if s != nil {
-		err = s.close()
+		err = s.Close()
 	}
 	return errors.Join(err, os.RemoveAll(dir))
 }
@@ -120,8 +120,8 @@ func end(s *server, dir string) error {
 // joinClose closes c, and returns err joined with any error from that.
 func joinClose(err error, c io.Closer) error { return errors.Join(err, c.Close()) }
 
-// ports returns free ports of the loopback interface.
-func ports(n int) ([]int, error) {
+// Ports returns free ports of the loopback interface.
+func Ports(n int) ([]int, error) {
 	out := make([]int, n)
 	for i := range out {
 		l, err := net.Listen("tcp", "127.0.0.1:0")

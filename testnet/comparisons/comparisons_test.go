@@ -1,39 +1,48 @@
-package peers_test
+package main
 
 import (
-	"os/exec"
-	"path/filepath"
 	"testing"
+	"time"
 
 	"grapevine/testnet/internal/peers"
 	"grapevine/testnet/testenv"
 )
 
-func TestEtcdAcceptsPutsFromAllClients(t *testing.T) {
+func TestEveryOperationIsMeasured(t *testing.T) {
 	t.Parallel()
 	testenv.Program(t, "etcd")
-	e, err := peers.StartEtcd(t.Context(), t.TempDir(), 3)
+	requireHomes(t)
+	d, err := peers.StartDatabases(t.Context(), peers.DatabasesConfig{Dir: t.TempDir(), Members: 3, Clients: 4})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for client := range 4 {
-		if err := e.Put(t.Context(), client, 1, "hello"); err != nil {
-			t.Error(err)
+	w := peers.Workload{Clients: 4, Duration: 100 * time.Millisecond, Text: "1", Readers: 2, People: 4, Page: 40}
+	for _, w.Operation = range []peers.Operation{peers.Put, peers.Post, peers.Home, peers.Job} {
+		if outcome, err := d.Run(w); err != nil || outcome.Latency.Count < w.Clients {
+			t.Errorf("%s: %+v, %v", w.Operation, outcome, err)
 		}
 	}
-	if err := e.Close(); err != nil {
+	w.Operation = "harvest"
+	if _, err := d.Run(w); err == nil {
+		t.Error("a failed operation is not reported")
+	}
+	if err := d.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+func requireHomes(t *testing.T) {
+	t.Helper()
+	testenv.Program(t, "redis-server")
+	if _, err := postgresProgram("postgres"); err != nil {
+		t.Skip(err)
 	}
 }
 
 func TestPostReachesOnlyItsReadersTimelines(t *testing.T) {
 	t.Parallel()
-	testenv.RequireFull(t)
-	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
-	if _, err := exec.LookPath("redis-server"); err != nil || len(found) == 0 {
-		t.Skip("there is no PostgreSQL or no Redis")
-	}
-	h, err := peers.StartHomes(t.Context(), 4)
+	requireHomes(t)
+	h, err := StartHomes(t.Context(), 4)
 	if err != nil {
 		t.Fatal(err)
 	}

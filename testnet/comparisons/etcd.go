@@ -1,4 +1,4 @@
-package peers
+package main
 
 import (
 	"context"
@@ -12,18 +12,20 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"grapevine/testnet/internal/peers"
 )
 
 // Etcd is an etcd cluster. Clients share one connection to each member, as with etcd's own client:
 // a connection per client would cost a fifth of its throughput.
 type Etcd struct {
-	members []*server
+	members []*peers.Server
 	conns   []*grpc.ClientConn // by member
 }
 
 // StartEtcd starts n members. Clients are spread over them.
 func StartEtcd(ctx context.Context, dir string, n int) (*Etcd, error) {
-	free, err := ports(2 * n)
+	free, err := peers.Ports(2 * n)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +40,7 @@ func StartEtcd(ctx context.Context, dir string, n int) (*Etcd, error) {
 		if err := os.MkdirAll(data, 0o700); err != nil {
 			return nil, errors.Join(err, e.Close())
 		}
-		m, err := start("", data, "etcd", "--name", fmt.Sprint("m", i), "--data-dir", data, "--log-level", "error",
+		m, err := peers.Start("", data, "etcd", "--name", fmt.Sprint("m", i), "--data-dir", data, "--log-level", "error",
 			"--listen-client-urls", url(i), "--advertise-client-urls", url(i),
 			"--listen-peer-urls", url(n+i), "--initial-advertise-peer-urls", url(n+i),
 			"--initial-cluster", strings.Join(all, ","))
@@ -55,7 +57,7 @@ func StartEtcd(ctx context.Context, dir string, n int) (*Etcd, error) {
 		e.conns = append(e.conns, c)
 	}
 	for i, m := range e.members {
-		if err := m.await(ctx, func(ctx context.Context) error { return e.Put(ctx, i, 0, "ready") }); err != nil {
+		if err := m.Await(ctx, func(ctx context.Context) error { return e.Put(ctx, i, 0, "ready") }); err != nil {
 			return nil, errors.Join(err, e.Close())
 		}
 	}
@@ -71,8 +73,7 @@ func (e *Etcd) Put(ctx context.Context, client, n int, value string) error {
 	return e.conns[client%len(e.conns)].Invoke(ctx, "/etcdserverpb.KV/Put", request, &reply, grpc.ForceCodecV2(encoded{}))
 }
 
-// encoded is the codec for messages that are already encoded. A program that imports gossipsub
-// cannot import etcd's own client: both register a protobuf file of the same name.
+// encoded is the codec for messages that are already encoded.
 type encoded struct{}
 
 func (encoded) Name() string { return "proto" }
@@ -93,7 +94,7 @@ func (e *Etcd) Close() error {
 		errs = append(errs, c.Close())
 	}
 	for _, m := range e.members {
-		errs = append(errs, m.close())
+		errs = append(errs, m.Close())
 	}
 	return errors.Join(errs...)
 }

@@ -1,4 +1,4 @@
-package peers
+package main
 
 import (
 	"context"
@@ -14,6 +14,8 @@ import (
 	"github.com/gomodule/redigo/redis"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"grapevine/testnet/internal/peers"
 )
 
 // homeLength is how many posts each home timeline keeps.
@@ -23,7 +25,7 @@ const homeLength = 800
 // one disk, and Redis a list of the newest posts for each user's home timeline, in memory only.
 type Homes struct {
 	dir             string
-	postgres, redis *server
+	postgres, redis *peers.Server
 	posts           *pgxpool.Pool
 	homes           *redis.Pool
 }
@@ -72,7 +74,7 @@ func (h *Homes) startPostgres(ctx context.Context, dir string, clients int) erro
 	if err != nil {
 		return err
 	}
-	free, err := ports(1)
+	free, err := peers.Ports(1)
 	if err != nil {
 		return err
 	}
@@ -81,13 +83,14 @@ func (h *Homes) startPostgres(ctx context.Context, dir string, clients int) erro
 	}
 	create := exec.CommandContext(ctx, initdb, "--pgdata", dir, "--username", "bench", "--auth", "trust", "--encoding", "UTF8", "--locale", "C")
 	create.Dir = dir
-	if err := as(create, "postgres", dir); err != nil {
+	if err := peers.As(create, "postgres", dir); err != nil {
 		return err
 	}
 	if out, err := create.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", initdb, err, out)
 	}
-	h.postgres, err = start("postgres", dir, server, "-D", dir, "-h", "127.0.0.1", "-p", strconv.Itoa(free[0]), "-k", "", "-N", strconv.Itoa(clients+10))
+	h.postgres, err = peers.Start("postgres", dir, server,
+		"-D", dir, "-h", "127.0.0.1", "-p", strconv.Itoa(free[0]), "-k", "", "-N", strconv.Itoa(clients+10))
 	if err != nil {
 		return err
 	}
@@ -95,28 +98,29 @@ func (h *Homes) startPostgres(ctx context.Context, dir string, clients int) erro
 	if err != nil {
 		return err
 	}
-	return h.postgres.await(ctx, func(ctx context.Context) error {
+	return h.postgres.Await(ctx, func(ctx context.Context) error {
 		_, err := h.posts.Exec(ctx, `CREATE TABLE IF NOT EXISTS posts (id bigserial PRIMARY KEY, author int NOT NULL, text text NOT NULL, created_at timestamptz NOT NULL DEFAULT now())`)
 		return err
 	})
 }
 
 func (h *Homes) startRedis(ctx context.Context, dir string, clients int) error {
-	free, err := ports(1)
+	free, err := peers.Ports(1)
 	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	h.redis, err = start("", dir, "redis-server", "--bind", "127.0.0.1", "--port", strconv.Itoa(free[0]), "--dir", dir)
+	h.redis, err = peers.Start("", dir, "redis-server",
+		"--bind", "127.0.0.1", "--port", strconv.Itoa(free[0]), "--dir", dir)
 	if err != nil {
 		return err
 	}
 	h.homes = &redis.Pool{MaxIdle: clients, DialContext: func(ctx context.Context) (redis.Conn, error) {
 		return redis.DialContext(ctx, "tcp", fmt.Sprint("127.0.0.1:", free[0]), redis.DialReadTimeout(time.Minute))
 	}}
-	return h.redis.await(ctx, func(context.Context) error {
+	return h.redis.Await(ctx, func(context.Context) error {
 		conn := h.homes.Get()
 		defer conn.Close()
 		_, err := conn.Do("PING")
@@ -173,9 +177,9 @@ func (h *Homes) Close() error {
 	if h.homes != nil {
 		errs = append(errs, h.homes.Close())
 	}
-	for _, s := range []*server{h.postgres, h.redis} {
+	for _, s := range []*peers.Server{h.postgres, h.redis} {
 		if s != nil {
-			errs = append(errs, s.close())
+			errs = append(errs, s.Close())
 		}
 	}
 	errs = append(errs, os.RemoveAll(h.dir))
