@@ -102,7 +102,7 @@ func reopen(head load.Header) (*dataset.Dataset, error) {
 	if head.Kind == sample.Kind {
 		return sample.Load()
 	}
-	sets, err := openData(head.Source, head.Limit)
+	sets, err := sample.Open(head.Source, head.Limit)
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"grapevine/testnet/internal/dataset"
 	"grapevine/testnet/internal/model"
 	"grapevine/testnet/internal/progress"
+	"grapevine/testnet/internal/sample"
 )
 
 func compareFlags(f *flag.FlagSet, o *options) {
@@ -59,7 +60,7 @@ func runCompare(ctx context.Context, o *options) (err error) {
 
 func (o *options) play(ctx context.Context, c *cluster.Cluster, p *model.Player) error {
 	for _, path := range o.loads {
-		sets, err := openData(path, o.limit)
+		sets, err := sample.Open(path, o.limit)
 		if err != nil {
 			return err
 		}

@@ -28,7 +28,7 @@ func loadMore(ctx context.Context, o *options) error {
 
 func loadPaths(ctx context.Context, o *options, c *cluster.Cluster, paths []string) error {
 	for _, path := range paths {
-		sets, err := openData(path, o.limit)
+		sets, err := sample.Open(path, o.limit)
 		if err != nil {
 			return err
 		}
@@ -39,16 +39,6 @@ func loadPaths(ctx context.Context, o *options, c *cluster.Cluster, paths []stri
 		}
 	}
 	return nil
-}
-
-// openData reads the datasets at path. None of their users gets a username of the sample
-// data.
-func openData(path string, limit int) ([]*dataset.Dataset, error) {
-	village, err := sample.Load()
-	if err != nil {
-		return nil, err
-	}
-	return dataset.Open(path, limit, sample.Reserved(village))
 }
 
 // loadInto loads one dataset, or the rest of it after an interrupted load.

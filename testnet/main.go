@@ -19,8 +19,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"syscall"
+
+	"grapevine/testnet/internal/cluster"
 )
 
 // Exit codes.
@@ -39,6 +43,11 @@ func main() {
 
 // run executes the verb in args and returns the exit code.
 func run(ctx context.Context, args []string, stdout, stderr *os.File) int {
+	if len(args) > 0 {
+		if v, ok := findVerb(args[0]); ok && v.program != "" {
+			return runProgram(ctx, v.program, args, stdout, stderr)
+		}
+	}
 	v, opts, err := parse(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
 		return exitOK
@@ -53,6 +62,28 @@ func run(ctx context.Context, args []string, stdout, stderr *os.File) int {
 		return exitFailed
 	}
 	return exitOK
+}
+
+// runProgram builds a command in internal/cmd, runs it, and returns its exit code.
+func runProgram(ctx context.Context, name string, args []string, stdout, stderr *os.File) int {
+	dir, err := os.MkdirTemp("", "grapevine-"+name+"-")
+	if err == nil {
+		defer os.RemoveAll(dir)
+		err = cluster.Build(ctx, "testnet/internal/cmd/"+name, filepath.Join(dir, name), stderr)
+	}
+	if err != nil {
+		fmt.Fprintf(stderr, "testnet: %v\n", err)
+		return exitFailed
+	}
+	cmd := exec.CommandContext(ctx, filepath.Join(dir, name), args...)
+	cmd.Stdout, cmd.Stderr = stdout, stderr
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it stops its nodes
+	err = cmd.Run()
+	if cmd.ProcessState != nil && cmd.ProcessState.Exited() {
+		return cmd.ProcessState.ExitCode()
+	}
+	fmt.Fprintf(stderr, "testnet: %s: %v\n", name, err)
+	return exitFailed
 }
 
 // parse returns the verb and its options. Flags may come before or after positional arguments, and

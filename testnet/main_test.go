@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"io"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"grapevine/testnet/testenv"
 )
 
 func TestFlagsTakeOneOrTwoDashesInAnyPosition(t *testing.T) {
@@ -41,23 +44,6 @@ func TestDefaultsMatchContract(t *testing.T) {
 	if err != nil || o.timeout != time.Minute {
 		t.Errorf("check: %+v, %v", o, err)
 	}
-	_, o, err = parse([]string{"bench", "-n", "6", "-only", "rates,crowd"}, io.Discard)
-	if err != nil || o.comparing() || strings.Join(o.only, " ") != "posts reads crowd" {
-		t.Errorf("bench with flags: %+v, %v", o, err)
-	}
-	_, o, err = parse([]string{"bench"}, io.Discard)
-	if err != nil || o.duration != 5*time.Second || o.clients != 64 {
-		t.Errorf("bench: %+v, %v", o, err)
-	}
-}
-
-func TestABuildMayFollowVariablesForItsNodes(t *testing.T) {
-	t.Parallel()
-	for given, want := range map[string]string{"main": "|main", "A=1 B=/x my build": "A=1,B=/x|my build", "A=1": "A=1|", "./a=b": "|./a=b"} {
-		if env, build := cutVariables(given); strings.Join(env, ",")+"|"+build != want {
-			t.Errorf("%q: variables %q, build %q", given, env, build)
-		}
-	}
 }
 
 func TestMistakesAreUsageErrors(t *testing.T) {
@@ -69,10 +55,7 @@ func TestMistakesAreUsageErrors(t *testing.T) {
 	defer devNull.Close()
 	for _, line := range []string{
 		"harvest", "-n 0", "-n 33", "-n many", "-vintage 1982", "kill", "partition", "partition 1|2 3",
-		"heal 1", "check -o xml", "bench -duration 1ms", "load", "load D -workers 0", "kill 1 -n 3",
-		"bench -n 3,0", "bench -only harvest", "bench -n 3,6 -only crowd", "bench -against HEAD -files", "bench -federation -files", "bench -federation -servers 1",
-		"bench -control -only visits", "bench -control -n 1,6", "bench -control -n 3,6 -only visits",
-		"bench -accounts 400 -readers 401",
+		"heal 1", "check -o xml", "load", "load D -workers 0", "kill 1 -n 3",
 	} {
 		if code := run(t.Context(), strings.Fields(line), devNull, devNull); code != exitUsage {
 			t.Errorf("%s: exit %d, want %d", line, code, exitUsage)
@@ -100,7 +83,7 @@ func TestHelpNamesEveryVerbAndFlag(t *testing.T) {
 			t.Errorf("help does not name %s:\n%s", word, help.String())
 		}
 	}
-	if strings.Contains(help.String(), "\n  baseline") {
+	if strings.Contains(help.String(), "\n  torture-apart") {
 		t.Error("help names the verb that is for the program itself")
 	}
 }
@@ -124,5 +107,14 @@ func TestVerbsWithoutATestnetSayHowToStartOne(t *testing.T) {
 	}
 	if n := strings.Count(string(said), "start one with: go run ./testnet"); n != 8 {
 		t.Errorf("%d of 8 verbs said so:\n%s", n, said)
+	}
+}
+
+func TestTheTestnetCompilesNoNodeOfItsOwn(t *testing.T) {
+	testenv.StartsProcesses(t)
+	t.Parallel()
+	imported := strings.Fields(string(testenv.Must(exec.Command("go", "list", "-deps", ".").Output())))
+	if !slices.Contains(imported, "grapevine/node/client") || slices.Contains(imported, "grapevine/node") {
+		t.Error("the first command would be silent until a whole node is compiled; move the verb to internal/cmd")
 	}
 }

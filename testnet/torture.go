@@ -109,9 +109,8 @@ func (t tortureOptions) binary(ctx context.Context, o *options, dir string) (str
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
-	fmt.Fprintln(o.stderr, "building cmd/grapevine (the first time takes a minute)")
 	binary := filepath.Join(dir, "grapevine")
-	return binary, cluster.Build(ctx, binary)
+	return binary, cluster.Build(ctx, cluster.Program, binary, o.stderr)
 }
 
 // runInNamespaces runs this program again in its own namespaces. A Ctrl-C at the terminal reaches

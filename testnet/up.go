@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"text/tabwriter"
-	"time"
 
 	"grapevine/testnet/internal/cluster"
 	"grapevine/testnet/internal/load"
@@ -64,12 +63,9 @@ func start(ctx context.Context, o *options, exited func(int, error)) (*cluster.C
 	}
 	c.Env = o.env
 	if o.bin == "" {
-		begun := time.Now()
-		fmt.Fprintln(o.stderr, "building cmd/grapevine (the first time takes a minute)")
-		if err := cluster.Build(ctx, binary); err != nil {
+		if err := cluster.Build(ctx, cluster.Program, binary, o.stderr); err != nil {
 			return c, err
 		}
-		fmt.Fprintf(o.stderr, "built in %s\n", time.Since(begun).Round(100*time.Millisecond))
 	}
 	return c, c.Start(ctx, o.nodes, func(n cluster.Node) {
 		fmt.Fprintf(o.stderr, "node %d serves on %s\n", n.Index, n.URL())

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/testnet/internal/bench"
 	"grapevine/testnet/internal/cluster"
 )
 
@@ -21,6 +20,9 @@ type verb struct {
 	least, most       int
 	flags             func(*flag.FlagSet, *options)
 	run               func(context.Context, *options) error
+	// program, in place of flags and run, names a command in internal/cmd. Those link a whole node and more, which
+	// the other verbs should not wait for.
+	program string
 }
 
 // verbs lists all verbs. The first is the default.
@@ -34,16 +36,26 @@ var verbs = []verb{
 	{name: "status", about: "show the nodes", run: status},
 	{name: "check", about: "wait until all copies match, then compare all answers with what was loaded", flags: checkFlags, run: runCheck},
 	{name: "compare", about: "run the same requests on a new cluster and on a simple in-memory model, and compare every answer", flags: compareFlags, run: runCompare},
-	{name: "bench", about: "measure an ordinary mixture of requests and more, or compare builds and sizes of clusters", flags: benchFlags, run: runBench},
-	{name: "traffic", about: "count the messages, bytes and round trips of a request on simulated clusters of several sizes", flags: trafficFlags, run: runTraffic},
-	{name: "zones", about: "count the round trips that a request waits for in a simulated cluster with distant zones", flags: zonesFlags, run: runZones},
+	{
+		name: "bench", program: "bench",
+		about: "measure an ordinary mixture of requests and more, or compare builds and sizes of clusters",
+	},
+	{
+		name: "traffic", program: "bench",
+		about: "count the messages, bytes and round trips of a request on simulated clusters of several sizes",
+	},
+	{
+		name: "zones", program: "bench",
+		about: "count the round trips that a request waits for in a simulated cluster with distant zones",
+	},
 	{name: "torture", about: "inject random faults into a new cluster under load, and check that nothing is lost", flags: tortureFlags, run: runTorture},
 	{name: "torture-apart", flags: tortureFlags, run: tortureChild},
 	{name: "upgrade", about: "upgrade a new cluster from an earlier build under load, and check that nothing is lost", flags: upgradeFlags, run: runUpgrade},
-	{name: "simulate", about: "simulate whole clusters under random faults in virtual time", flags: simulateFlags, run: runSimulate},
+	{
+		name: "simulate", program: "simulate",
+		about: "simulate whole clusters under random faults in virtual time",
+	},
 	{name: "stop", about: "stop a running testnet", run: stop},
-	{name: "baseline", run: baseline},
-	{name: "gateway", least: 4, most: 4, run: gateway},
 }
 
 func findVerb(name string) (verb, bool) {
@@ -75,39 +87,11 @@ type options struct {
 	seed    uint64
 	acts    int
 
-	duration         time.Duration
-	rounds           int
-	clients          int
-	accounts         int
-	sizes            []int
-	against          list
-	readers, history int
-	words            string
-	profiles         string
-	reuse            string
-	only             []string
-	peers            bool
-	files            bool
-	large            int
-	keys             int
-	output           string
+	output string
 
-	control    bool
-	federation bool
-	servers    int
-
-	torture  tortureOptions
-	upgrade  upgradeOptions
-	simulate simulateOptions
-	traffic  bench.TrafficConfig
-	zones    bench.ZonesConfig
+	torture tortureOptions
+	upgrade upgradeOptions
 }
-
-// maxNodes is the maximum number of nodes in a cluster.
-const maxNodes = 32
-
-// minKeys is the minimum number of objects for which a listing has several pages.
-const minKeys = 2000
 
 // list is a flag that may be given more than once.
 type list []string
@@ -118,8 +102,7 @@ func (l *list) Set(v string) error { *l = append(*l, v); return nil }
 func (o *options) common(f *flag.FlagSet) {
 	f.StringVar(&o.data, "data", "", "run directory `DIR`, kept at the end (default: a temporary directory)")
 	// Defaults of flags that a verb does not define must pass verify as well.
-	o.nodes, o.workers, o.timeout, o.duration, o.rounds, o.clients, o.output = 3, 64, time.Minute, time.Second, 1, 1, "table"
-	o.large, o.keys, o.accounts = 1, minKeys, bench.DefaultAccounts
+	o.nodes, o.workers, o.timeout, o.output = 3, 64, time.Minute, "table"
 }
 
 func upFlags(f *flag.FlagSet, o *options) {
@@ -151,19 +134,14 @@ func (o *options) verify() error {
 			errs = append(errs, errors.New(what))
 		}
 	}
-	check(o.nodes >= 1 && o.nodes <= maxNodes, fmt.Sprintf("-n must be 1 to %d", maxNodes))
+	check(o.nodes >= 1 && o.nodes <= cluster.MaxNodes, fmt.Sprintf("-n must be 1 to %d", cluster.MaxNodes))
 	check(o.limit >= 0, "-limit must not be negative")
 	check(o.workers >= 1 && o.workers <= 1024, "-workers must be 1 to 1024")
 	check(o.timeout > 0, "-timeout must be positive")
 	check(o.sample >= 0, "-sample must not be negative")
 	check(o.acts >= 0, "-acts must not be negative")
-	check(o.duration >= 100*time.Millisecond, "-duration must be at least 100ms")
-	check(o.rounds >= 1, "-rounds must be at least 1")
-	check(o.clients >= 1 && o.clients <= 1024, "-clients must be 1 to 1024")
-	check(o.large >= 1 && o.large <= 5120, "-large must be 1 to 5120")
-	check(o.keys >= minKeys, fmt.Sprintf("-keys must be at least %d", minKeys))
 	check(o.output == "table" || o.output == "json", "-o must be table or json")
-	return errors.Join(append(errs, o.verifyBench())...)
+	return errors.Join(errs...)
 }
 
 // dir returns the run directory.
@@ -171,16 +149,11 @@ func (o *options) dir() string {
 	if o.data != "" {
 		return o.data
 	}
-	return ownDir()
-}
-
-// ownDir returns the user's default run directory.
-func ownDir() string {
-	return filepath.Join(os.TempDir(), fmt.Sprintf("grapevine-testnet-%d", os.Getuid()))
+	return cluster.DefaultDir()
 }
 
 // lastFile returns the path of the file that stores the last run directory given to up.
-func lastFile() string { return ownDir() + ".last" }
+func lastFile() string { return cluster.DefaultDir() + ".last" }
 
 // running opens the testnet that a verb acts on. If no directory is given and the default one has
 // no testnet, it opens the last one that was started in an explicit directory.

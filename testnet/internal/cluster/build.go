@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,16 +10,50 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
+
+	"grapevine/testnet/internal/progress"
 )
 
-// Build builds cmd/grapevine to the absolute path binary. It needs go on the
-// PATH and a working directory in the repository.
-func Build(ctx context.Context, binary string) error {
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", binary, "grapevine/cmd/grapevine")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build cmd/grapevine, from within the repository: %w\n%s", err, out)
+// Program is the package of the node program, for Build.
+const Program = "cmd/grapevine"
+
+// Build builds a command of this module to the absolute path binary, and shows its progress on log. It needs go on
+// the PATH and a working directory in the repository.
+func Build(ctx context.Context, command, binary string, log *os.File) error {
+	begun, path := time.Now(), "grapevine/"+command
+	fmt.Fprintf(log, "building %s; the first time takes a few minutes\n", command)
+	list := exec.CommandContext(ctx, "go", "list", "-deps", "-f", "{{if .Stale}}{{.ImportPath}}{{end}}", path)
+	list.Stderr = log // which says what it downloads
+	listed, err := list.Output()
+	if err != nil {
+		return fmt.Errorf("build %s, from within the repository: %w", command, err)
 	}
+	stale := strings.Fields(string(listed))
+	meter := progress.New(log, "packages compiled", len(stale)-1) // the command itself always counts as stale
+	build := exec.CommandContext(ctx, "go", "build", "-v", "-ldflags=-w", "-o", binary, path)
+	said, err := build.StderrPipe()
+	if err != nil {
+		return err
+	}
+	if err := build.Start(); err != nil {
+		return err
+	}
+	var failure bytes.Buffer
+	for lines := bufio.NewScanner(said); lines.Scan(); {
+		if line := lines.Text(); !slices.Contains(stale, line) {
+			fmt.Fprintln(&failure, line)
+		} else if line != path {
+			meter.Add(1)
+		}
+	}
+	meter.Done()
+	if err := build.Wait(); err != nil {
+		return fmt.Errorf("build %s: %w\n%s", command, err, &failure)
+	}
+	fmt.Fprintf(log, "built in %s\n", time.Since(begun).Round(100*time.Millisecond))
 	return nil
 }
 

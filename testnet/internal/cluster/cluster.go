@@ -21,6 +21,14 @@ import (
 	"time"
 )
 
+// MaxNodes is the maximum number of nodes in a cluster.
+const MaxNodes = 32
+
+// DefaultDir returns the user's default run directory.
+func DefaultDir() string {
+	return filepath.Join(os.TempDir(), fmt.Sprintf("grapevine-testnet-%d", os.Getuid()))
+}
+
 // Cluster controls the nodes of one run directory: its own child processes, and those
 // that the state file lists.
 type Cluster struct {

@@ -81,6 +81,15 @@ func addPosts(d *dataset.Dataset, notes []note, byName map[string]int) error {
 	return nil
 }
 
+// Open reads the datasets at path. None of their users gets a username of the sample data.
+func Open(path string, limit int) ([]*dataset.Dataset, error) {
+	village, err := Load()
+	if err != nil {
+		return nil, err
+	}
+	return dataset.Open(path, limit, Reserved(village))
+}
+
 // Reserved returns a function that reports whether a username, in lower case, belongs to the sample
 // data or is rejected by the nodes.
 func Reserved(d *dataset.Dataset) func(username string) bool {

@@ -1,3 +1,4 @@
+// Command simulate is the verb of testnet that simulates whole clusters. Its first argument is that verb.
 package main
 
 import (
@@ -6,16 +7,35 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"runtime"
+	"syscall"
 	"time"
 
 	"grapevine/testnet/internal/simulation"
 	"grapevine/testnet/internal/simulation/host"
 )
 
-// simulateOptions are the flags of simulate.
-type simulateOptions struct {
+func main() {
+	var s options
+	flags := flag.NewFlagSet("go run ./testnet simulate", flag.ExitOnError)
+	s.define(flags)
+	if _ = flags.Parse(os.Args[min(2, len(os.Args)):]); flags.NArg() > 0 { // Parse exits on an error
+		fmt.Fprintln(os.Stderr, "testnet: simulate takes only flags; see go run ./testnet simulate -help")
+		os.Exit(2)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := s.simulate(ctx)
+	stop()
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "testnet: %v\n", err)
+		os.Exit(1)
+	}
+}
+
+// options are the flags.
+type options struct {
 	seeds    uint64
 	from     uint64
 	seed     int64 // negative for none
@@ -28,8 +48,7 @@ type simulateOptions struct {
 	race     bool
 }
 
-func simulateFlags(f *flag.FlagSet, o *options) {
-	s := &o.simulate
+func (s *options) define(f *flag.FlagSet) {
 	f.Uint64Var(&s.seeds, "seeds", 100, "number of seeds to run")
 	f.Uint64Var(&s.from, "from", 0, "the first seed")
 	f.Int64Var(&s.seed, "seed", -1, "run this seed alone")
@@ -45,8 +64,7 @@ func simulateFlags(f *flag.FlagSet, o *options) {
 // errInvariant is returned when a seed broke an invariant.
 var errInvariant = errors.New("an invariant does not hold")
 
-func runSimulate(ctx context.Context, o *options) error {
-	s := &o.simulate
+func (s *options) simulate(ctx context.Context) error {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return fmt.Errorf("where to keep the compiled simulation: %w", err)
@@ -60,40 +78,39 @@ func runSimulate(ctx context.Context, o *options) error {
 		return err
 	}
 	defer h.Close(context.WithoutCancel(ctx))
-	fmt.Fprintf(o.stderr, "built in %v\n", time.Since(began).Round(100*time.Millisecond))
+	fmt.Fprintf(os.Stderr, "built the simulation in %v\n", time.Since(began).Round(100*time.Millisecond))
 	if s.schedule != "" {
 		schedule, err := simulation.ReadSchedule(s.schedule)
 		if err != nil {
 			return err
 		}
-		return o.simulateOne(ctx, h, schedule)
+		return s.simulateOne(ctx, h, schedule)
 	}
 	if s.seed >= 0 {
-		return o.simulateOne(ctx, h, simulation.NewSchedule(uint64(s.seed)))
+		return s.simulateOne(ctx, h, simulation.NewSchedule(uint64(s.seed)))
 	}
-	return o.simulateMany(ctx, h)
+	return s.simulateMany(ctx, h)
 }
 
-func (o *options) simulateOne(ctx context.Context, h *host.Host, schedule simulation.Schedule) error {
-	s := &o.simulate
+func (s *options) simulateOne(ctx context.Context, h *host.Host, schedule simulation.Schedule) error {
 	job := simulation.Job{Schedule: schedule, Trace: s.trace, Verbose: s.verbose}
 	result, account, err := h.Run(ctx, job, s.mutation)
 	if err != nil {
 		return err
 	}
-	fmt.Fprint(o.stdout, account)
+	fmt.Print(account)
 	if result.Failure == nil {
-		fmt.Fprintf(o.stdout, "seed %d: all invariants hold; %d writes in %v\n", schedule.Seed, result.Writes, result.Simulated.Round(time.Second))
+		fmt.Printf("seed %d: all invariants hold; %d writes in %v\n",
+			schedule.Seed, result.Writes, result.Simulated.Round(time.Second))
 		return nil
 	}
 	if s.trace {
 		return fmt.Errorf("seed %d: %w: %s: %s", schedule.Seed, errInvariant, result.Failure.Invariant, result.Failure.Detail)
 	}
-	return o.explain(ctx, h, schedule, result.Failure)
+	return s.explain(ctx, h, schedule, result.Failure)
 }
 
-func (o *options) simulateMany(ctx context.Context, h *host.Host) error {
-	s := &o.simulate
+func (s *options) simulateMany(ctx context.Context, h *host.Host) error {
 	began := time.Now()
 	var total host.Total
 	var failed *host.Outcome
@@ -103,40 +120,41 @@ func (o *options) simulateMany(ctx context.Context, h *host.Host) error {
 		}
 		total.Add(outcome)
 		if f := outcome.Result.Failure; f != nil {
-			fmt.Fprintf(o.stdout, "seed %d: %s: %s\n", outcome.Seed, f.Invariant, f.Detail)
+			fmt.Printf("seed %d: %s: %s\n", outcome.Seed, f.Invariant, f.Detail)
 			if failed == nil {
 				failed = &outcome
 			}
 		}
 	}
 	took := time.Since(began)
-	fmt.Fprintf(o.stdout, "%d seeds, %d failed; %.1f simulated hours, %d writes; %.0f seeds a minute\n",
+	fmt.Printf("%d seeds, %d failed; %.1f simulated hours, %d writes; %.0f seeds a minute\n",
 		total.Seeds, total.Failed, total.Simulated.Hours(), total.Writes, float64(total.Seeds)/took.Minutes())
 	if failed == nil {
 		return ctx.Err()
 	}
-	return o.explain(ctx, h, simulation.NewSchedule(failed.Seed), failed.Result.Failure)
+	return s.explain(ctx, h, simulation.NewSchedule(failed.Seed), failed.Result.Failure)
 }
 
 // explain shrinks a schedule that failed, prints the trace of the shrunk one and writes
 // it to a file.
-func (o *options) explain(ctx context.Context, h *host.Host, schedule simulation.Schedule, f *simulation.Failure) error {
-	s := &o.simulate
-	fmt.Fprintf(o.stdout, "seed %d: %s: %s\n", schedule.Seed, f.Invariant, f.Detail)
+func (s *options) explain(
+	ctx context.Context, h *host.Host, schedule simulation.Schedule, f *simulation.Failure,
+) error {
+	fmt.Printf("seed %d: %s: %s\n", schedule.Seed, f.Invariant, f.Detail)
 	small := simulation.Shrink(schedule, s.shrink, func(c simulation.Schedule) bool {
 		result, _, err := h.Run(ctx, simulation.Job{Schedule: c}, s.mutation)
 		return err == nil && result.Failure != nil && result.Failure.Invariant == f.Invariant
 	})
-	fmt.Fprintf(o.stdout, "shrunk from %d actions to %d, on %d nodes:\n", len(schedule.Acts), len(small.Acts), small.Nodes)
+	fmt.Printf("shrunk from %d actions to %d, on %d nodes:\n", len(schedule.Acts), len(small.Acts), small.Nodes)
 	_, account, err := h.Run(ctx, simulation.Job{Schedule: small, Trace: true, Verbose: s.verbose}, s.mutation)
 	if err != nil {
 		return err
 	}
-	fmt.Fprint(o.stdout, account)
+	fmt.Print(account)
 	file := filepath.Join(os.TempDir(), fmt.Sprintf("grapevine-seed-%d.json", schedule.Seed))
 	if err := small.Write(file); err != nil {
 		return err
 	}
-	fmt.Fprintf(o.stdout, "to reproduce: go run ./testnet simulate -trace -schedule %s\n", file)
+	fmt.Printf("to reproduce: go run ./testnet simulate -trace -schedule %s\n", file)
 	return fmt.Errorf("seed %d: %w: %s", schedule.Seed, errInvariant, f.Invariant)
 }

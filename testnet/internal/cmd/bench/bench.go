@@ -18,19 +18,28 @@ import (
 	"grapevine/testnet/internal/bench"
 	"grapevine/testnet/internal/cluster"
 	"grapevine/testnet/internal/dataset"
-	"grapevine/testnet/internal/peers"
+	"grapevine/testnet/internal/sample"
 )
 
 // defaultWords is the default location of real posts.
 const defaultWords = "../shared/data/posts-irc"
 
+// minKeys is the minimum number of objects for which a listing has several pages.
+const minKeys = 2000
+
 func benchFlags(f *flag.FlagSet, o *options) {
+	f.StringVar(&o.data, "data", cluster.DefaultDir(), "run directory `DIR` of a running testnet to measure")
 	o.sizes = []int{3}
 	f.Func("n", "number of `nodes`, or several to compare, as in 3,6,12 (default 3)", func(list string) (err error) {
-		o.sizes, err = parseSizes(list, maxNodes)
+		o.sizes, err = parseSizes(list, cluster.MaxNodes)
 		return err
 	})
-	f.Var(&o.against, "against", "compare with this `build`: a grapevine program, or a commit, after any variables for its nodes, as in 'GOGC=200 main'; may be repeated")
+	const against = "compare with this `build`: a grapevine program, or a commit, " +
+		"after any variables for its nodes, as in 'GOGC=200 main'; may be repeated"
+	f.Func("against", against, func(build string) error {
+		o.against = append(o.against, build)
+		return nil
+	})
 	f.BoolVar(&o.control, "control", false,
 		"with -n 1,N -only visits, also measure N separate nodes, to tell the cost of sharding from that of crowding")
 	f.StringVar(&o.words, "words", "", "`DIR` with a posts.ndjson whose word frequencies the community uses (default: "+defaultWords+" if it is there, else invented words)")
@@ -71,7 +80,24 @@ func parseSizes(list string, most int) (sizes []int, err error) {
 // comparing reports whether the benchmark has more than one cluster.
 func (o *options) comparing() bool { return len(o.sizes) > 1 || len(o.against) > 0 }
 
-func (o *options) verifyBench() error {
+// verifyBench reports all invalid options at once.
+func verifyBench(o *options) error {
+	errs := []error{o.verifyCombination()}
+	check := func(ok bool, what string) {
+		if !ok {
+			errs = append(errs, errors.New(what))
+		}
+	}
+	check(o.duration >= 100*time.Millisecond, "-duration must be at least 100ms")
+	check(o.rounds >= 1, "-rounds must be at least 1")
+	check(o.clients >= 1 && o.clients <= 1024, "-clients must be 1 to 1024")
+	check(o.large >= 1 && o.large <= 5120, "-large must be 1 to 5120")
+	check(o.keys >= minKeys, fmt.Sprintf("-keys must be at least %d", minKeys))
+	check(o.output == "table" || o.output == "json", "-o must be table or json")
+	return errors.Join(errs...)
+}
+
+func (o *options) verifyCombination() error {
 	if o.comparing() && o.files {
 		return errors.New("-files measures one cluster: omit -against, and give -n one number")
 	}
@@ -116,7 +142,7 @@ func runBench(ctx context.Context, o *options) (err error) {
 	if cfg.Words, err = openWords(o); err != nil {
 		return err
 	}
-	c, err := cluster.Open(o.dir())
+	c, err := cluster.Open(o.data)
 	if o.comparing() || o.reuse != "" || errors.Is(err, cluster.ErrNotRunning) {
 		return benchNew(ctx, o, cfg)
 	}
@@ -133,7 +159,7 @@ func runBench(ctx context.Context, o *options) (err error) {
 // openWords returns the vocabulary of the posts in -words or in the default directory, or an
 // invented one if the latter is missing.
 func openWords(o *options) (*dataset.Vocabulary, error) {
-	sets, err := openData(cmp.Or(o.words, defaultWords), 0)
+	sets, err := sample.Open(cmp.Or(o.words, defaultWords), 0)
 	if o.words == "" && errors.Is(err, fs.ErrNotExist) {
 		fmt.Fprintf(o.stderr, "there is no %s, so posts have invented words\n", defaultWords)
 		return dataset.InventedVocabulary(), nil
@@ -165,19 +191,20 @@ func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 		}
 	}()
 	for i, given := range append([]string{o.bin}, o.against...) {
-		one := *o
 		env, build := cutVariables(given)
-		if one.bin, err = program(ctx, o, build, filepath.Join(cfg.Dir, "grapevine"+strconv.Itoa(i))); err != nil {
+		binary, err := program(ctx, o, build, filepath.Join(cfg.Dir, "grapevine"+strconv.Itoa(i)))
+		if err != nil {
 			return err
 		}
 		name := strings.Join(append(slices.Clone(env), filepath.Base(cmp.Or(build, "this build"))), " ")
 		launch := func(name, dir string, size int) error {
-			one.nodes, one.env, one.data = size, slices.Concat(common, env), filepath.Join(cmp.Or(o.reuse, cfg.Dir), dir)
-			c, err := start(ctx, &one, func(int, error) {})
-			if c != nil {
-				started = append(started, c)
-			}
+			c, err := cluster.Create(filepath.Join(cmp.Or(o.reuse, cfg.Dir), dir), binary, func(int, error) {})
 			if err != nil {
+				return err
+			}
+			started, c.Env = append(started, c), slices.Concat(common, env)
+			serves := func(n cluster.Node) { fmt.Fprintf(o.stderr, "node %d serves on %s\n", n.Index, n.URL()) }
+			if err := c.Start(ctx, size, serves); err != nil {
 				return err
 			}
 			c.ReadyTimeout = time.Hour // a node that joins a large community is ready only when it has indexed its share
@@ -236,12 +263,12 @@ func cutVariables(given string) (env []string, build string) {
 // working tree; the latter two are built to the path out.
 func program(ctx context.Context, o *options, build, out string) (string, error) {
 	if info, err := os.Stat(build); err == nil && !info.IsDir() {
-		return build, nil
+		return filepath.Abs(build)
 	}
-	fmt.Fprintf(o.stderr, "building cmd/grapevine of %s\n", cmp.Or(build, "the working tree"))
 	if build == "" {
-		return out, cluster.Build(ctx, out)
+		return out, cluster.Build(ctx, cluster.Program, out, o.stderr)
 	}
+	fmt.Fprintf(o.stderr, "building cmd/grapevine of %s\n", build)
 	if _, err := cluster.BuildCommit(ctx, build, out); err != nil {
 		return "", fmt.Errorf("%s is neither a file nor a commit: %w", build, err)
 	}
@@ -301,6 +328,3 @@ func measure(ctx context.Context, o *options, cfg bench.Config) error {
 
 // baseline serves the HTTP baseline of package bench until standard input ends.
 func baseline(_ context.Context, _ *options) error { return bench.Serve(os.Stdin, os.Stdout) }
-
-// gateway serves the object store that the nodes are compared with.
-func gateway(ctx context.Context, o *options) error { return peers.ServeGateway(ctx, o.args) }
