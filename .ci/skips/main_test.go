@@ -2,9 +2,9 @@ package main
 
 import (
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -41,77 +41,47 @@ not JSON`
 	}
 }
 
-// inSample runs a test in a module that has the real package testenv, and no data beside it. The
-// function that it returns tells which of the module's tests have got past their skips since its last call.
-func inSample(t *testing.T, tests string) (ran func() string) {
+func TestTheSlowestTestsAreNamed(t *testing.T) {
+	const events = `{"Action":"pass","Package":"a","Test":"Quick","Elapsed":0.5}
+{"Action":"pass","Package":"a","Test":"Slow","Elapsed":12}
+{"Action":"pass","Package":"b","Test":"Slower","Elapsed":30.2}
+{"Action":"pass","Package":"b","Elapsed":31}`
+	r, err := read(strings.NewReader(events), io.Discard)
+	var out strings.Builder
+	r.printSlowest(&out)
+	if want := "slow\tb\t30s\tSlower\nslow\ta\t12s\tSlow\n"; err != nil || out.String() != want {
+		t.Errorf("printed %q, %v; want %q", &out, err, want)
+	}
+}
+
+// TestSkipsAreJudgedByWhatIsMissing runs tests in a module that has the real package testenv.
+func TestSkipsAreJudgedByWhatIsMissing(t *testing.T) {
+	const tests = `package sample
+		import ("sample/testenv"; "testing")
+		func TestProgram(t *testing.T) { testenv.Program(t, "go") }
+		func TestData(t *testing.T) { testenv.Data(t, "set") }`
 	dir := filepath.Join(t.TempDir(), "clone")
-	const header = `package sample
-		import ("os"; "sample/testenv"; "strings"; "testing")
-		func ran(t *testing.T) { os.WriteFile(strings.ReplaceAll(t.Name(), "/", ":")+".ran", nil, 0o600) }
-	`
 	err := errors.Join(
 		os.CopyFS(filepath.Join(dir, "testenv"), os.DirFS("../../testnet/testenv")),
 		os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module sample\ngo 1.27\n"), 0o600),
-		os.WriteFile(filepath.Join(dir, "sample_test.go"), []byte(header+tests), 0o600),
+		os.WriteFile(filepath.Join(dir, "sample_test.go"), []byte(tests), 0o600),
 	)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Chdir(dir)
-	t.Setenv("FULL_TESTS", "")
 	t.Setenv("ALLOW_SKIPS", "")
-	return func() string {
-		files, _ := filepath.Glob("*.ran") // the pattern is valid
-		for _, file := range files {
-			os.Remove(file)
-		}
-		return strings.ReplaceAll(strings.Join(files, " "), ".ran", "")
+	if run([]string{"-count=1", "."}) == nil {
+		t.Error("a run without the tag full may skip tests")
 	}
-}
-
-func TestTheSecondRunHasExactlyTheTestsThatTheFirstDeferred(t *testing.T) {
-	ran := inSample(t, `
-		func TestPlain(t *testing.T) { ran(t) }
-		func TestData(t *testing.T) { testenv.Data(t, "set"); ran(t) }
-		func TestMixed(t *testing.T) {
-			t.Run("plain", ran)
-			t.Run("a (b)", func(t *testing.T) { testenv.Program(t, "go"); ran(t) })
-		}`)
-	if err, got := run("list", []string{"."}), ran(); err != nil || got != "TestMixed:plain TestPlain" {
-		t.Errorf("the first run had %q, %v", got, err)
-	}
-	if err, got := resume("list", nil), ran(); err != nil || got != "TestMixed:a_(b)" {
-		t.Errorf("the second run had %q, %v", got, err)
+	full := []string{"-count=1", "-tags", "full", "."}
+	if err := run(full); err != nil {
+		t.Errorf("in a clone without data beside it: %v", err)
 	}
 	if err := os.MkdirAll("../shared/data", 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if resume("list", []string{"-count=1"}) == nil {
+	if run(full) == nil {
 		t.Error("a data set that is missing among the others is no failure")
-	}
-}
-
-func TestADeferredTestThatNeverRunsIsAFailure(t *testing.T) {
-	inSample(t, `func TestName(t *testing.T) {
-		t.Run("a"+os.Getenv("FULL_TESTS"), func(t *testing.T) { testenv.RequireFull(t) })
-	}`)
-	if run("", []string{"."}) == nil {
-		t.Error("a run that defers nothing may skip it")
-	}
-	if err := run("list", []string{"."}); err != nil {
-		t.Fatal(err)
-	}
-	if err := resume("list", nil); err == nil || !strings.Contains(err.Error(), "TestName/a did not run") {
-		t.Errorf("got %v", err)
-	}
-}
-
-func TestATestCanDeferItsWholePackage(t *testing.T) {
-	r := report{
-		passed:  []test{{"a", "Other"}, {"a", "Other/sub"}, {"b", "Elsewhere"}},
-		skipped: []skip{{test{"a", "Schema"}, packageNeedsFull + " if you " + needsFull}},
-	}
-	if got, want := r.takeDeferred(), []test{{"a", "Schema"}, {"a", "Other"}}; !slices.Equal(got, want) {
-		t.Errorf("deferred %v, want %v", got, want)
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,12 +13,8 @@ import (
 	"strings"
 )
 
-// Parts of the messages with which tests are skipped.
-const (
-	needsFull        = "set FULL_TESTS=1"
-	packageNeedsFull = "every test of this package checks more"
-	noData           = "there is no ../shared/data" // most clones have none
-)
+// noData is a part of the message with which tests are skipped in most clones.
+const noData = "there is no ../shared/data"
 
 // expected are the reasons for which a test may be skipped.
 var expected = []string{
@@ -40,6 +37,7 @@ type test struct{ Package, Test string }
 type event struct {
 	test
 	Action, Output string
+	Elapsed        float64 // seconds
 }
 
 type skip struct {
@@ -49,42 +47,17 @@ type skip struct {
 
 // report has the tests of a run that did not fail.
 type report struct {
-	passed  []test
+	passed  []event
 	skipped []skip
 }
 
-// takeDeferred returns the tests that must run again with FULL_TESTS=1, and no longer counts them as skipped.
-func (r *report) takeDeferred() (deferred []test) {
-	var others []skip
-	whole := map[string]bool{} // by package
-	for _, s := range r.skipped {
-		if !strings.Contains(s.output, needsFull) {
-			others = append(others, s)
-			continue
-		}
-		deferred = append(deferred, s.test)
-		if strings.Contains(s.output, packageNeedsFull) {
-			whole[s.Package] = true
-		}
+// printSlowest prints up to ten tests that took longest, of those that took ten seconds or more.
+func (r *report) printSlowest(out io.Writer) {
+	slow := slices.DeleteFunc(slices.Clone(r.passed), func(e event) bool { return e.Elapsed < 10 })
+	slices.SortFunc(slow, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
+	for _, e := range slow[:min(10, len(slow))] {
+		fmt.Fprintf(out, "slow\t%s\t%.0fs\t%s\n", e.Package, e.Elapsed, e.Test)
 	}
-	for _, t := range r.passed {
-		if isSubtest := strings.Contains(t.Test, "/"); whole[t.Package] && !isSubtest {
-			deferred = append(deferred, t)
-		}
-	}
-	r.skipped = others
-	return deferred
-}
-
-// checkRan fails unless the run had all of some tests. go test is silent about a pattern that matches none.
-func (r *report) checkRan(tests []test) (err error) {
-	for _, t := range tests {
-		wasSkipped := slices.ContainsFunc(r.skipped, func(s skip) bool { return s.test == t })
-		if !wasSkipped && !slices.Contains(r.passed, t) {
-			err = errors.Join(err, fmt.Errorf("%s: %s did not run; give it a constant name", t.Package, t.Test))
-		}
-	}
-	return err
 }
 
 // judge prints the skips that are not expected. It fails if one has another reason than noData.
@@ -132,7 +105,7 @@ func read(in io.Reader, out io.Writer) (r report, err error) {
 			} else if e.Action == "skip" {
 				r.skipped = append(r.skipped, skip{e.test, text})
 			} else {
-				r.passed = append(r.passed, e.test)
+				r.passed = append(r.passed, e)
 			}
 			delete(tests, e.Test)
 		}

@@ -31,7 +31,7 @@ func isolated(t *testing.T, programs ...string) bool {
 		t.Skipf("this machine forbids namespaces: %v %s", err, out)
 	}
 	again := exec.CommandContext(t.Context(), "unshare", append(flags, testenv.Must(os.Executable()), "-test.run=^"+t.Name()+"$", "-test.timeout=8m")...)
-	again.Env = []string{variable + "=1", "FULL_TESTS=1", "PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()}
+	again.Env = []string{variable + "=1", "PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()}
 	if out, err := again.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -1,3 +1,5 @@
+//go:build full
+
 // Package browsertest drives the web app in Chromium, against whole nodes. Its methods fail the test on an error.
 package browsertest
 

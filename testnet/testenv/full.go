@@ -8,15 +8,15 @@ import (
 )
 
 // Full reports whether the tests may use more than Go, git and a POSIX shell: browsers, other
-// programs, outside data sets, or a second build.
-func Full() bool { return os.Getenv("FULL_TESTS") != "" && !testing.Short() }
+// programs, outside data sets, or a second build. The build tag full allows that.
+func Full() bool { return hasFullTag && !testing.Short() }
 
-// RequireFull skips a test unless Full is true. .ci/skips knows such a test by the message, and runs it later.
+// RequireFull skips a test unless Full is true.
 func RequireFull(tb testing.TB) {
 	tb.Helper()
 	// A benchmark runs only if it was asked for.
 	if _, isBenchmark := tb.(*testing.B); !isBenchmark && !Full() {
-		tb.Skip("needs another program, a data set or a second build; set FULL_TESTS=1 to run it")
+		tb.Skip("needs another program, a data set or a second build; add -tags full to run it")
 	}
 }
 

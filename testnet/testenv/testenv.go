@@ -1,5 +1,5 @@
 // Package testenv decides how much the tests run, and how many at once. A plain `go test` is for
-// everyday use. .ci/run also sets FULL_TESTS=1, and .ci/release-checks adds LONG_TESTS=1.
+// everyday use. .ci/run adds -tags full, and .ci/release-checks adds LONG_TESTS=1.
 package testenv
 
 import (

@@ -2,11 +2,14 @@ package console_test
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"path"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -17,6 +20,51 @@ import (
 	"grapevine/node/front/console"
 	"grapevine/p2p"
 )
+
+// otherBuild serves the app with other names for its scripts, and another style sheet. It answers 404
+// for the scripts of this build.
+func otherBuild(t *testing.T) http.Handler {
+	const sheet = "/console/console.css"
+	own, _ := console.Files() // serve checks the error
+	var pairs []string
+	for name := range own {
+		if strings.Contains(name, "/hashed/") {
+			pairs = append(pairs, path.Base(name), "other-"+path.Base(name))
+		}
+	}
+	style := serve(t, sheet).Body.String() + ":root{--build:other}"
+	digest, page := sha256.Sum256([]byte(style)), serve(t, "/").Body.String()
+	pairs = append(pairs, regexp.MustCompile(`css\?\w+`).FindString(page), fmt.Sprintf("css?%x", digest[:6]), "version:`", "version:`other")
+	rename := strings.NewReplacer(pairs...).Replace
+	integrity := func(content string) string {
+		sum := sha256.Sum256([]byte(content))
+		return base64.StdEncoding.EncodeToString(sum[:])
+	}
+
+	files, worker := map[string]http.Handler{}, rename(serve(t, console.WorkerPath).Body.String())
+	for name := range own {
+		before := serve(t, name).Body.String()
+		after := rename(before)
+		if name == sheet {
+			after = style
+		}
+		files[rename(name)] = console.Asset(strings.TrimPrefix(name, console.Prefix), []byte(after))
+		worker = strings.ReplaceAll(worker, integrity(before), integrity(after))
+	}
+	files[console.WorkerPath] = console.Asset("sw.js", []byte(worker))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch file := files[r.URL.Path]; {
+		case file != nil:
+			file.ServeHTTP(w, r)
+		case console.IsView(r.URL.Path):
+			console.Asset("index.html", []byte(rename(page))).ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+type plainMembers = p2p.Members
 
 // onePeer is a cluster whose other node runs otherBuild.
 type onePeer struct {

@@ -27,7 +27,7 @@ type reference struct {
 	paths, schemas object
 }
 
-// loadReference returns nil without FULL_TESTS, or if there is no document.
+// loadReference returns nil without the tag full, or if there is no document.
 var loadReference = sync.OnceValues(func() (*reference, error) {
 	if !testenv.Full() {
 		return nil, nil
@@ -57,9 +57,6 @@ var loadReference = sync.OnceValues(func() (*reference, error) {
 // This test then reports a skip, so that the gap is visible.
 func TestRepliesAreCheckedAgainstMastodonsSchema(t *testing.T) {
 	t.Parallel()
-	if !testenv.Full() {
-		t.Skip("every test of this package checks more if you set FULL_TESTS=1") // so .ci/skips runs them all again
-	}
 	testenv.Data(t, schemaFile)
 	recorder := &errorRecorder{TB: t}
 	request := httptest.NewRequest("GET", "/api/v1/statuses/1", nil)

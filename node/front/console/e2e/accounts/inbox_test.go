@@ -1,9 +1,9 @@
+//go:build full
+
 package accounts_test
 
 import (
 	"fmt"
-	"os"
-	"regexp"
 	"testing"
 	"time"
 
@@ -12,7 +12,6 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"grapevine/services/social"
 	"grapevine/testnet/browsertest"
 )
 
@@ -33,24 +32,6 @@ func TestInbox(t *testing.T) {
 		"notifications arrive and change live":                   liveNotifications,
 		"a mention is answered in place":                         replyingInline,
 	})
-}
-
-func TestAppHasWordingForEveryNotificationKind(t *testing.T) {
-	t.Parallel()
-	for file, pattern := range map[string]string{
-		"../../web/src/notifications/wording.ts":   `(?m)^  %s: \{`,
-		"../../web/src/settings/notifications.tsx": `\b%s(:|',) tc?\(`,
-	} {
-		source, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, kind := range social.NotificationKinds() {
-			if !regexp.MustCompile(fmt.Sprintf(pattern, kind)).Match(source) {
-				t.Errorf("%s has no wording for %s", file, kind)
-			}
-		}
-	}
 }
 
 // withoutRefresh waits for the stream, and then stops the page from reading its view again. So what

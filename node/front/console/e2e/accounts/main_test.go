@@ -1,3 +1,5 @@
+//go:build full
+
 // Package accounts_test tests sign-up, profiles, relations, the inbox and settings in a browser.
 package accounts_test
 

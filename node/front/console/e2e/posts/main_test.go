@@ -1,3 +1,5 @@
+//go:build full
+
 // Package posts_test tests reading, writing and finding posts in a browser.
 package posts_test
 

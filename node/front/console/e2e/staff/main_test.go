@@ -1,3 +1,5 @@
+//go:build full
+
 // Package staff_test tests moderation, federation and the dashboard in a browser.
 package staff_test
 
