@@ -10,10 +10,14 @@ import (
 	"go/types"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"grapevine/testnet/testenv"
 )
 
 // publicPackages are the packages that other programs may import.
@@ -26,6 +30,21 @@ func TestPublicPackagesNameEveryTypeTheyExpose(t *testing.T) {
 		for _, name := range missingAliases(tree.load(t, dir)) {
 			t.Errorf("%s exposes %s: add an alias for it, so that programs need not import its package", dir, name)
 		}
+	}
+}
+
+func TestTheClientHasEveryNameThatTheManualShows(t *testing.T) {
+	t.Parallel()
+	client, shown := newLoader(os.DirFS(".")).load(t, "node/client"), 0
+	for _, page := range testenv.Must(filepath.Glob("docs/*.md")) {
+		for _, name := range regexp.MustCompile(`\bclient\.([A-Z]\w*)`).FindAllSubmatch(testenv.Must(os.ReadFile(page)), -1) {
+			if shown++; client.Scope().Lookup(string(name[1])) == nil {
+				t.Errorf("%s shows %s, which programs that follow it need", page, name[0])
+			}
+		}
+	}
+	if shown == 0 {
+		t.Error("the manual shows no name")
 	}
 }
 
