@@ -9,6 +9,12 @@ import (
 	"grapevine/services/social"
 )
 
+// The first formats whose page cursors and event IDs this build accepts.
+const (
+	firstDataWithCursors   = 2
+	firstRulesWithEventIDs = 5
+)
+
 // keepTokens has the earlier build issue what clients keep: a login token, a session token, cursors and
 // an event ID. It records what each must give after the upgrade.
 func (u *upgrade) keepTokens(ctx context.Context) error {
@@ -16,6 +22,10 @@ func (u *upgrade) keepTokens(ctx context.Context) error {
 	who := n.signUp(u.load.nodes.All()[0], "early_user")
 	if who == nil {
 		return errors.New("no account")
+	}
+	health, err := who.client.Health(ctx)
+	if err != nil {
+		return err
 	}
 	first, err := who.client.Post(ctx, client.NewPost{Text: "first"})
 	if err != nil {
@@ -29,13 +39,19 @@ func (u *upgrade) keepTokens(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.expect("a stream resumed from an earlier event ID", who, second.ID, func(ctx context.Context, c *client.Client) (any, error) {
+	resume := func(ctx context.Context, c *client.Client) (any, error) {
 		return awaitEvent(ctx, c, event.ID, func(e client.StreamEvent) bool { return e.Event == "post" })
-	})
+	}
+	if health.Formats.Rules >= firstRulesWithEventIDs {
+		n.expect("a stream resumed from an earlier event ID", who, second.ID, resume)
+	}
 	session := who.client.Session()
 	n.expect("a read with an earlier session token", who, second.ID, func(ctx context.Context, c *client.Client) (any, error) {
 		return c.With(client.WithSession(session)).GetPost(ctx, second.ID)
 	})
+	if health.Formats.Data < firstDataWithCursors {
+		return nil
+	}
 	for what, list := range map[string]func(context.Context, *client.Client, social.PageRequest) (social.Page[social.Post], error){
 		"the home timeline": func(ctx context.Context, c *client.Client, pageReq social.PageRequest) (social.Page[social.Post], error) {
 			return c.Home(ctx, pageReq)
