@@ -112,7 +112,7 @@ func (n *Node) makeSignOn(moderators *moderation.Service) *sso.Service {
 	web := outbound.NewTrusted()
 	return sso.New(sso.Config{
 		Users: moderators.Users, Secrets: n.secrets, PublicURL: n.cfg.PublicURL, Now: n.deps.Now, Log: n.log,
-		Load: n.policy.Provider, Store: moderators.SetProvider, Record: moderators.RecordLinkChange, Version: n.version,
+		Load: n.policy.Provider, Store: moderators.SetProvider, Record: moderators.RecordLinkChange,
 		WithClient: func(ctx context.Context) context.Context { return oidc.ClientContext(ctx, web) },
 		GetJSON: func(ctx context.Context, url, token string, into any) error {
 			request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)

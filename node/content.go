@@ -47,14 +47,14 @@ func (n *Node) buildContent(a accountParts) contentParts {
 	c.remote = federation.NewRemote(federation.RemoteConfig{
 		Rows: n.store, Users: a.users, Graph: a.graph, Rules: n.policy, Foreign: a.foreign,
 		Client: c.servers, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady,
-		Cluster: n.version, Cache: n.cache, Now: n.deps.Now, Log: n.log,
+		Cache: n.cache, Now: n.deps.Now, Log: n.log,
 	})
 	c.posts = posts.New(posts.Config{
 		Rows: n.store, Users: a.users, Relations: a.graph, Policy: n.policy, Federation: c.remote,
 		PublicURL: n.cfg.PublicURL, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
 		HandleDomain: func() string { return a.foreign.Known().HandleDomain },
 		Watermarks:   n.store.Watermarks(), PartitionOf: n.partitionOf,
-		Steady: n.store.Steady, Version: n.version, AlertAutoDelete: a.users.AlertAutoDelete,
+		Steady: n.store.Steady, AlertAutoDelete: a.users.AlertAutoDelete,
 	})
 	n.schedule(c.posts.ClosePolls(), c.posts.CompleteMentions())
 	c.media = n.startMedia(a.purges, c.remote)
@@ -69,7 +69,7 @@ func (n *Node) buildContent(a accountParts) contentParts {
 func (n *Node) startMedia(purges *media.Purges, remote *federation.Remote) *media.Service {
 	service := media.New(media.Config{
 		Rows: n.store, Files: n.files, Purges: purges, Dir: n.deps.Uploads, Screen: n.policy.Screen,
-		Converter: n.cfg.Converter, FFmpeg: n.cfg.FFmpeg, Version: n.version, HasFederated: n.policy.HasFederated,
+		Converter: n.cfg.Converter, FFmpeg: n.cfg.FFmpeg, HasFederated: n.policy.HasFederated,
 		MaxBytes: int64(n.cfg.MaxUploadMB) << 20, MaxPixels: n.cfg.MaxMegapixels * 1_000_000,
 		Now: n.deps.Now, Log: n.log,
 		Remote: media.RemoteConfig{

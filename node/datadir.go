@@ -18,8 +18,9 @@ import (
 // version, which is increased by changes that an earlier
 // build would misread or ignore: in the engine's keys, in the values, or by a new kind of row, field or
 // setting. A directory without a number has format 1. Format 2 adds the engine's journals, format 3
-// packed keys in the logs, format 4 the keyring and encrypted second factors, and format 5 fields and a
-// setting that restrict access. Format 6 has the features that schema declares for it.
+// packed keys in the logs, format 4 the keyring and encrypted second factors, format 5 fields and a
+// setting that restrict access, and format 6 steps in the ring, hidden posts, apps' data and their logins.
+// Format 7 has the features that schema declares for it.
 // Data written in earlier formats is read without conversion.
 const DataFormat = schema.Version
 

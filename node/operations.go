@@ -30,7 +30,7 @@ func (n *Node) buildOperations(i integrationParts, b backupParts, d discoveryPar
 		// The node and its cluster.
 		Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Roster: members,
 		Strangers: n.network.Strangers, Founding: n.deps.Founding, Joins: n.joins, Bootstraps: n.mayBootstrap(),
-		Version: Version(), Formats: Formats(), Upgrade: n.upgrade, Finalized: n.isFinalized, Started: n.started,
+		Version: Version(), Formats: Formats(), Upgrade: n.upgrade, Started: n.started,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Revoke: n.keeper.Revoke, Revoked: n.isRevoked,
 		Now: n.deps.Now, SystemClock: n.systemClock, Log: n.log,
 

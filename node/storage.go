@@ -67,7 +67,7 @@ func (n *Node) openStore() error {
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges,
 		CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
-		Indexes:    schema.Indexes(), AllHaveIndexes: n.allHaveIndexes, Finalized: n.isFinalized,
+		Indexes:    schema.Indexes(), AllHaveIndexes: n.allHaveIndexes,
 		Stages: fanout.Stages(), Rules: rules.Version, Container: schema.Container,
 		Now: n.deps.Now, Log: n.log, Metrics: n.metrics,
 	})

@@ -22,7 +22,7 @@ func Formats() apitypes.Formats {
 
 // Release is the version number of the release that this code is, or will become. The packages take it from the
 // program, and a test compares it with docs/upgrading.md.
-const Release = "0.7.0"
+const Release = "0.8.0"
 
 // Version returns Release and, if known, the commit that the program was built from.
 func Version() string {
@@ -60,5 +60,3 @@ func (n *Node) isIndexing() bool { return !n.hasStore.Load() || !n.store.HasInde
 func (n *Node) allHaveIndexes() bool {
 	return n.version.Enables(schema.StoredIndexes) && n.upgrade.AreIndexesBuilt()
 }
-
-func (n *Node) isFinalized() bool { return n.version.Enables(schema.RingSteps) }

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"grapevine/testnet/internal/cluster"
@@ -14,11 +13,7 @@ import (
 )
 
 // latestRelease is the commit from which clusters are upgraded to this build, unless -from names another.
-const latestRelease = "8d914d9fb2eb"
-
-// releaseWithLateOwnPosts is the only one that gets torture.UpgradeConfig.LateOwnPosts. It does not follow
-// latestRelease, so the exception ends with the next release.
-const releaseWithLateOwnPosts = "8d914d9fb2eb"
+const latestRelease = "15e1a84dd308"
 
 // upgradeOptions are the flags of the verb upgrade.
 type upgradeOptions struct {
@@ -71,6 +66,5 @@ func upgradeIn(ctx context.Context, o *options, dir, to string) error {
 	return conclude(o, dir)(torture.Upgrade(ctx, torture.UpgradeConfig{
 		Config: torture.Config{Seed: o.seed, Nodes: o.nodes, Rate: o.torture.rate, Dir: dir, Binary: from, Out: o.stdout},
 		To:     to, Between: o.upgrade.between, Together: o.upgrade.together, Held: o.upgrade.held,
-		LateOwnPosts: strings.HasPrefix(name, releaseWithLateOwnPosts),
 	}))
 }

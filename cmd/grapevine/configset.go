@@ -48,7 +48,7 @@ func (v *configSetVerb) Run(c *console) error {
 	if len(values) == 0 {
 		return usage{errors.New("give at least one setting, such as --link-previews")}
 	}
-	for name, value := range values { // a node of the previous release would store it, and then not start
+	for name, value := range values { // the node checks too, but cannot name the flag
 		if err := config.VerifyNewValue(name, value); err != nil {
 			return usage{fmt.Errorf("--%s: %w", name, err)}
 		}

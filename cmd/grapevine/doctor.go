@@ -149,16 +149,10 @@ func needsToken(check string) bool {
 
 func checkOf(f client.Finding) string { return finding.Code(f.Code).Kind().Check }
 
-// findings returns those of the cluster, and those that doctor measures itself. It reviews the reports here, since a
-// node of the previous release does not.
+// findings returns those of the cluster, and those that doctor measures itself.
 func (x examination) findings(names health.Names) []client.Finding {
-	isReviewed := func(f client.Finding) bool { return checkOf(f) != finding.CheckStatus }
-	all := slices.DeleteFunc(slices.Clone(x.overview.Problems), isReviewed)
-	for _, f := range health.Review(x.overview) {
-		if f.Code != string(finding.DiskLow) { // fullDisks adds a forecast
-			all = append(all, f)
-		}
-	}
+	isDiskLow := func(f client.Finding) bool { return f.Code == string(finding.DiskLow) } // fullDisks adds a forecast
+	all := slices.DeleteFunc(slices.Concat(x.overview.Problems, x.overview.Advice), isDiskLow)
 	for _, f := range slices.Concat(x.fullDisks(), x.slowDisks(), x.federation) {
 		all = append(all, names.InFinding(f.OfCluster()))
 	}

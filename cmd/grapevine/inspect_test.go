@@ -201,7 +201,6 @@ func TestDoctorFindsDegradedConditions(t *testing.T) {
 				t.Fatalf("a healthy cluster: %+v", d)
 			}
 			c.harm(&x)
-			x.overview.Verdict = health.Of(health.ReportsOf(x.overview))
 			d := x.whole().diagnose()
 			if d.Well || len(d.Findings) != 1 || d.Findings[0].Check != c.check || !strings.Contains(d.Findings[0].What, c.want) || d.Findings[0].Do == "" {
 				t.Errorf("%+v", d.Findings)
@@ -289,5 +288,6 @@ func (x examination) whole() examination {
 	for i := range x.overview.Nodes {
 		x.overview.Nodes[i].Links, x.overview.Nodes[i].Load = &x.links[i].value, &x.loads[i].value
 	}
+	x.overview.Verdict = health.Of(health.ReportsOf(x.overview), health.Review(x.overview)...)
 	return x
 }

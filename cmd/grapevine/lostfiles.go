@@ -42,7 +42,7 @@ func describeLost(lost client.LostFiles) (lines []string) {
 
 // nameLostFiles completes the finding of lost blocks with what only the operator may see: the files, and a backup that has all blocks.
 func (c *console) nameLostFiles(f *client.Finding) {
-	if f.Do != finding.BlocksLost.Kind().Advice { // the previous release sends no code
+	if f.Code != string(finding.BlocksLost) {
 		return
 	}
 	lost, err := c.client.LostFiles(c.ctx)

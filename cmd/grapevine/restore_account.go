@@ -65,8 +65,6 @@ func (v *restoreVerb) accountFailed(c *console, err error) error {
 	case isProblem && p.Status == http.StatusConflict && strings.Contains(p.Detail, "; "):
 		what, do, _ := strings.Cut(p.Detail, "; ")
 		return &hinted{reworded{err, what}, do}
-	case isProblem && p.Status == http.StatusNotFound:
-		return &hinted{errors.New("the node cannot restore single accounts"), "upgrade all nodes first"}
 	case isProblem && p.Status < 500:
 		return c.withAdvice(err)
 	}

@@ -58,8 +58,6 @@ func (v *restoreVerb) lostFailed(c *console, err error) error {
 	switch {
 	case !isProblem && social.KindOf(err) == social.NotFound, isProblem && p.Field == "cluster":
 		return &hinted{err, "use a backup of this whole cluster"}
-	case isProblem && p.Status == http.StatusNotFound:
-		return &hinted{errors.New("the node cannot restore lost partitions"), "upgrade all nodes first"}
 	case isProblem && p.Status < 500 && p.Status != http.StatusConflict:
 		return c.withAdvice(err)
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -37,10 +36,6 @@ The states:
   overdue     its run takes too long, which status reports`
 }
 
-var errEarlierRelease = &hinted{
-	errors.New("the queried node runs an earlier release, which cannot do this"), "ask an upgraded node with --node URL",
-}
-
 // maxErrorWidth is the most characters that are printed of a task's error.
 const maxErrorWidth = 500
 
@@ -72,9 +67,6 @@ func (v *tasksVerb) Run(c *console) error {
 	o, err := fetchOverview(&within, v.Timeout, true)
 	if err != nil {
 		return within.withAdvice(err)
-	}
-	if slices.ContainsFunc(o.Nodes, func(n client.NodeReport) bool { return n.Member.Self && len(n.Tasks) == 0 }) {
-		return errEarlierRelease
 	}
 	all, silent := v.tasksOf(o)
 	if len(all) == 0 && v.Name != "" {
@@ -135,8 +127,6 @@ func (v *tasksVerb) print(c *console, o client.Overview, all []nodeTask) {
 	for _, n := range o.Nodes {
 		if n.Health == nil {
 			fmt.Fprintf(c.out, "\nNode %s does not answer.\n", c.nameOf(n.Member.ID))
-		} else if len(n.Tasks) == 0 {
-			fmt.Fprintf(c.out, "\nNode %s runs an earlier release, which lists no tasks.\n", c.nameOf(n.Member.ID))
 		}
 	}
 }

@@ -27,8 +27,6 @@ func (v *testEmailVerb) Run(c *console) error {
 	if status := client.StatusOf(err); status == http.StatusConflict || status == http.StatusUnprocessableEntity {
 		return &hinted{err, "check the address, and smtp and mail-from in " +
 			"`grapevine config list --secret-file FILE` or among the node's own settings"}
-	} else if status == http.StatusNotFound {
-		return errEarlierRelease
 	} else if err != nil {
 		return c.withAdvice(err)
 	}

@@ -6,13 +6,12 @@ import (
 	"testing"
 )
 
-func TestAnErrorHasTheCodeOfItsReplyOrElseTheGeneralOne(t *testing.T) {
+func TestAnErrorHasTheCodeOfItsReply(t *testing.T) {
 	t.Parallel()
 	const notFound = `{"type":"urn:grapevine:problem:not-found","title":"Not found"`
 	for body, want := range map[string]Code{
 		notFound + `,"code":"post_not_found"}`:   CodePostNotFound,
 		notFound + `,"code":"of_later_release"}`: "of_later_release",
-		notFound + `}`:                           CodeNotFound,
 		"a proxy's page":                         "",
 	} {
 		problem := parseProblem(&http.Response{StatusCode: http.StatusNotFound}, []byte(body))

@@ -32,9 +32,6 @@ func parseProblem(resp *http.Response, body []byte) *Problem {
 	if json.Unmarshal(body, p) != nil || p.Title == "" {
 		p = &Problem{Title: http.StatusText(resp.StatusCode), Detail: firstLine(body)}
 	}
-	if p.Code == "" && strings.HasPrefix(p.Type, ProblemPrefix) { // earlier releases send none
-		p.Code = Code(strings.ReplaceAll(p.Kind(), "-", "_"))
-	}
 	p.Status = resp.StatusCode
 	p.RetryAfter = RetryAfter(resp.Header)
 	return p

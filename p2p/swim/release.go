@@ -15,7 +15,7 @@ import (
 // as alive, and its connections are refused.
 
 const (
-	release         = 7 // raise it with each release
+	release         = 8 // raise it with each release
 	previousRelease = release - 1
 )
 

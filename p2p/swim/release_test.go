@@ -15,9 +15,9 @@ const (
 	ofFirstRelease    = ""
 	ofSecondRelease   = "\x03web"
 	ofSecondAsEdge    = "\x03web\x01"
-	ofFifthRelease    = "\x03web\x00\x05"
-	ofPreviousRelease = "\x03web\x00\x06"
-	ofThisRelease     = "\x03web\x00\x07"
+	ofSixthRelease    = "\x03web\x00\x06"
+	ofPreviousRelease = "\x03web\x00\x07"
+	ofThisRelease     = "\x03web\x00\x08"
 )
 
 // announce makes a node, which has not met another yet, pass for one of some release.
@@ -42,7 +42,7 @@ func TestThePreviousReleaseIsRefusedOnlyOnceTheUpgradeIsFinalized(t *testing.T) 
 	t.Parallel()
 	for end, want := range map[string]struct{ refused, older bool }{
 		ofFirstRelease: {refused: true}, ofSecondRelease: {refused: true}, ofSecondAsEdge: {refused: true},
-		ofFifthRelease: {refused: true}, ofPreviousRelease: {older: true}, ofThisRelease: {}, "\x03web\x00\x08": {},
+		ofSixthRelease: {refused: true}, ofPreviousRelease: {older: true}, ofThisRelease: {}, "\x03web\x00\x09": {},
 	} {
 		s, other := start(t, nil), announce(t, start(t, nil), end)
 		id := other.cfg.Self

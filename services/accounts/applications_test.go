@@ -483,24 +483,3 @@ func TestARestoredAccountIsItsApplicationsAgainUnlessTheUserHasAnother(t *testin
 		w.Equal("true", strings.Contains(fmt.Sprint(notes), "link to the application runners was left out"))
 	})
 }
-
-func TestKeysForAccountsWaitUntilTheUpgradeIsFinalized(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		w := simcluster.Sharded.Open(t, simcluster.LAN, nil)
-		w.Configure = func(cfg *config.Config, deps *node.Deps) {
-			cfg.HoldUpgrade, deps.Version = true, schema.PreviousVersion
-		}
-		w.Run(func() {
-			ctx, n := t.Context(), client.NewApplicationKey{Application: "runners"}
-			w.Succeeds(w.Operator().CreateApplicationKey(ctx, n))
-			w.Succeeds(w.Operator().RevokeApplicationKeys(ctx, client.KeyRevocation{Application: "runners"}))
-			n.Accounts = true
-			w.Refused(503, "finalized")(w.Operator().CreateApplicationKey(ctx, n))
-			w.Succeeds(w.Operator().FinalizeUpgrade(ctx))
-			w.Settle()
-			app := newBackend(w, "runners")
-			app.everywhere(200, app.session(1, "7", "zoe").Token)
-		})
-	})
-}

@@ -3,7 +3,6 @@ package content_test
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"image"
 	"image/png"
@@ -16,7 +15,6 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
 	"grapevine/testnet/simcluster"
@@ -283,47 +281,6 @@ func TestPagesMastodonAppsAndOtherServersGetNoDataAndAppsKeepIt(t *testing.T) {
 				return nil
 			})
 			isWithoutData("its inbox", inbox(), "rewritten")
-		})
-	})
-}
-
-func TestDataIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		s := simcluster.Layout{Nodes: 3}.Open(t, simcluster.LAN, nil)
-		s.Configure = func(cfg *config.Config, deps *node.Deps) {
-			cfg.HoldUpgrade, deps.Version = true, schema.PreviousVersion
-		}
-		s.Run(func() {
-			s.Join("ada")
-			ctx, ada, data := t.Context(), s.As("ada", 0), new(client.Data(runData))
-			s.Succeeds(s.Operator().AddFilter(ctx, social.NewFilter{Phrase: "grapes", Action: "hold"}))
-			id, later := s.PostText("ada", 0, "a run"), time.Now().Add(time.Hour)
-			s.Succeeds(ada.SchedulePost(ctx, client.NewPost{Text: "without data"}, later))
-			s.Succeeds(ada.UpdateUser(ctx, client.Me, client.UserPatch{Data: new(client.Data)}))
-			writes := func() []error {
-				signUp := client.SignUp{Username: "bob", Password: simcluster.Password, Data: *data}
-				held := simcluster.ErrorOf(ada.Post(ctx, client.NewPost{Text: "grapes", Data: *data}))
-				if errors.Is(held, client.ErrHeld) {
-					held = nil
-				}
-				return []error{
-					held,
-					simcluster.ErrorOf(ada.Post(ctx, client.NewPost{Text: "a run", Data: *data})),
-					simcluster.ErrorOf(ada.SchedulePost(ctx, client.NewPost{Text: "a run", Data: *data}, later)),
-					simcluster.ErrorOf(ada.RevisePost(ctx, id, client.PostPatch{Data: data})),
-					simcluster.ErrorOf(ada.UpdateUser(ctx, client.Me, client.UserPatch{Data: data})),
-					simcluster.ErrorOf(s.As("", 0).SignUp(ctx, signUp)),
-				}
-			}
-			refused := s.Refused(http.StatusServiceUnavailable, "finalized")
-			for _, err := range writes() {
-				refused(err)
-			}
-			refused(ada.UpdateUser(ctx, client.Me, client.UserPatch{Username: new("eve"), Data: data}))
-			s.SignUp(0, "eve") // the name is still free
-			s.Succeeds(s.Operator().FinalizeUpgrade(ctx))
-			s.Succeeds(errors.Join(writes()...))
 		})
 	})
 }

@@ -44,13 +44,13 @@ type remotePosts struct {
 	broadcaster broadcaster
 
 	slowFiles *recent // domains whose files a new post does not wait for
-	upgrade   *upgrade
+	started   time.Time
 }
 
 func newRemotePosts(cfg fullConfig, remote *Remote) remotePosts {
 	return remotePosts{
 		posts: cfg.Posts, media: cfg.Media, moderation: cfg.Moderation,
-		fetcher: remote.fetcher, accounts: remote.accounts, slowFiles: new(recent), upgrade: newUpgrade(remote.cfg),
+		fetcher: remote.fetcher, accounts: remote.accounts, slowFiles: new(recent), started: remote.cfg.Now(),
 	}
 }
 
@@ -115,7 +115,7 @@ func (c remotePosts) storePost(ctx context.Context, o *activitypub.Object, how a
 			return r.Post, err
 		}
 	}
-	if how.created && c.derivesReaders(parent) {
+	if how.created && isMember(parent.Author) { // in place of addReaderOf, which writes to another partition
 		answered := received{Target: parent.ID, Author: parent.Author}
 		r.With = []store.Mutation{answered.Put(schema.Received(author.ID, "reply "+o.ID))}
 	}
@@ -233,10 +233,4 @@ func (c broadcaster) addReaderOf(ctx context.Context, p social.Post, user string
 		return nil
 	}
 	return c.addReaders(ctx, p.ID, []string{user})
-}
-
-// derivesReaders reports whether a received row can take the place of addReaderOf for a post, which spares the activity
-// a write to another partition.
-func (c remotePosts) derivesReaders(p social.Post) bool {
-	return c.upgrade.isFinished() && isMember(p.Author)
 }

@@ -192,16 +192,11 @@ func (in inbound) mark(ctx context.Context) error {
 	if in.activity.Is("Announce") && in.object.Is("Create") && p.ReplyTo != "" {
 		return in.write(ctx, in.remember("", "")...) // a group passes on every comment; those belong in their threads
 	}
-	switch {
-	case in.remotePosts.derivesReaders(p):
-		return in.markWith(ctx, p, in.remember(p.ID, p.Author))
-	case isMember(p.Author):
-		return in.markAndListReader(ctx, p)
+	author := ""
+	if isMember(p.Author) {
+		author = p.Author // in place of addReaderOf, which writes to another partition
 	}
-	return in.markWith(ctx, p, in.remember(p.ID, ""))
-}
-
-func (in inbound) markWith(ctx context.Context, p social.Post, further []store.Mutation) error {
+	further := in.remember(p.ID, author)
 	if in.activity.Is("Like") {
 		return in.posts.LikeWith(ctx, as(in.actor.ID), p.ID, further...)
 	}

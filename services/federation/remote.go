@@ -10,7 +10,6 @@ import (
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
-	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/services/transfer/takeover/oldids"
@@ -18,7 +17,7 @@ import (
 	"grapevine/store/memo"
 )
 
-// RemoteConfig holds the dependencies of a Remote. Only Foreign, Cluster, Steady and Cache are optional.
+// RemoteConfig holds the dependencies of a Remote. Only Foreign, Steady and Cache are optional.
 type RemoteConfig struct {
 	Rows    store.Rows
 	Users   *users.Service
@@ -28,7 +27,6 @@ type RemoteConfig struct {
 	Client  delivery.Client
 	Secrets *secrets.Keyring
 	Version string // of the program
-	Cluster schema.ClusterVersion
 	// Steady reports whether all nodes have been reachable for a while. Nil means always.
 	Steady func() bool
 

@@ -59,16 +59,14 @@ func (c remotePosts) awaitParent(ctx context.Context, reply social.Post, parent 
 	if retry && depth < maxDepth {
 		fetch = append(fetch, job{Actor: reply.Author, Kind: schema.FetchPost, Subject: parent, Depth: depth + 1}.Put())
 	}
-	for _, alias := range c.listsToJoin(reply.Author, parent) {
-		rows, err := c.rows.GetMany(ctx, []store.Key{alias})
-		if err != nil || len(rows[0].Births) >= maxReplies {
-			return err
-		}
-		listed := c.write(ctx, append(fetch, schema.AddBirth(alias, []byte(reply.ID)))...)
-		if err := errors.Join(listed, c.writeSerially(ctx, schema.IndexAlias(alias))); err != nil {
-			return err
-		}
-		fetch = nil
+	alias := schema.Awaited(reply.Author, parent)
+	rows, err := c.rows.GetMany(ctx, []store.Key{alias})
+	if err != nil || len(rows[0].Births) >= maxReplies {
+		return err
+	}
+	listed := c.write(ctx, append(fetch, schema.AddBirth(alias, []byte(reply.ID)))...)
+	if err := errors.Join(listed, c.writeSerially(ctx, schema.IndexAlias(alias))); err != nil {
+		return err
 	}
 	p, err := c.posts.ByURI(ctx, parent) // it may have arrived meanwhile
 	if err != nil {

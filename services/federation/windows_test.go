@@ -61,7 +61,7 @@ func (t holdingTransport) Call(ctx context.Context, to p2p.NodeID, protocol stri
 	return t.Transport.Call(ctx, to, protocol, request)
 }
 
-func simulateWindows(t *testing.T, holdUpgrade bool, test func(windows)) {
+func simulateWindows(t *testing.T, test func(windows)) {
 	t.Parallel()
 	fediverse.Key()
 	synctest.Test(t, func(t *testing.T) {
@@ -73,9 +73,6 @@ func simulateWindows(t *testing.T, holdUpgrade bool, test func(windows)) {
 			cfg.PublicURL, deps.Servers = noMasterBase, w.web
 			deps.Transport = holdingTransport{deps.Transport, func() bool { return i > 0 && w.held.Load() == i }}
 			deps.Broadcaster = deafBroadcaster{deps.Broadcaster, w.deaf}
-			if holdUpgrade {
-				cfg.HoldUpgrade, deps.Version = true, schema.PreviousVersion
-			}
 		}
 		w.Run(func() {
 			w.federate()
@@ -134,7 +131,7 @@ func (w windows) indexed(uri string) int {
 }
 
 func TestAPostIsFoundByItsURIAsSoonAsItIsAccepted(t *testing.T) {
-	simulateWindows(t, false, func(w windows) {
+	simulateWindows(t, func(w windows) {
 		zoe, fan := w.stranger(), w.stranger()
 		neighbour := zoe.NewAccount("neighbour")
 		w.deliver(neighbour, neighbour.Activity("Update", neighbour.Actor), 0)
@@ -157,7 +154,7 @@ func TestAPostIsFoundByItsURIAsSoonAsItIsAccepted(t *testing.T) {
 }
 
 func TestAReplyIsJoinedWithAParentThatArrivesAtTheSameTimeOrLater(t *testing.T) {
-	simulateWindows(t, false, func(w windows) {
+	simulateWindows(t, func(w windows) {
 		zoe, fan := w.stranger(), w.stranger()
 		for _, newID := range []func() string{zoe.NewStatusID, zoe.NewID} {
 			for _, delay := range []time.Duration{0, 5 * time.Millisecond, 15 * time.Millisecond, time.Minute} {
@@ -173,7 +170,7 @@ func TestAReplyIsJoinedWithAParentThatArrivesAtTheSameTimeOrLater(t *testing.T) 
 }
 
 func TestAServerHearsOfAChangeThatComesJustAfterItsReaction(t *testing.T) {
-	simulateWindows(t, false, func(w windows) {
+	simulateWindows(t, func(w windows) {
 		ada := w.member()
 		// after makes a change while a reaction's reader is not listed yet, and for a while afterwards.
 		after := func(kind string, hold time.Duration, want string, change func(post string, leader int)) {
@@ -210,7 +207,7 @@ func TestAServerHearsOfAChangeThatComesJustAfterItsReaction(t *testing.T) {
 }
 
 func TestAServerHearsOfAnEditBetweenTwoOfItsReactions(t *testing.T) {
-	simulateWindows(t, false, func(w windows) {
+	simulateWindows(t, func(w windows) {
 		ada := w.member()
 		for _, kinds := range [][2]string{{"Like", "Announce"}, {"Create", "Create"}} {
 			fan, post := w.stranger(schema.User(ada.ID).Slot), w.Post(0, ada, "a grape")
@@ -233,7 +230,7 @@ func TestAServerHearsOfAnEditBetweenTwoOfItsReactions(t *testing.T) {
 }
 
 func TestAReaderIsListedOnceHoweverOftenItReacts(t *testing.T) {
-	simulateWindows(t, false, func(w windows) {
+	simulateWindows(t, func(w windows) {
 		ada := w.member()
 		fan, post := w.stranger(), w.Post(0, ada, "a grape")
 		for _, kind := range slices.Concat(reactions, reactions) {
@@ -248,7 +245,7 @@ func TestAReaderIsListedOnceHoweverOftenItReacts(t *testing.T) {
 }
 
 func TestAReplyThatGoesToNoOtherServerNeedsNoSecondWrite(t *testing.T) {
-	simulateWindows(t, false, func(w windows) {
+	simulateWindows(t, func(w windows) {
 		fan, post := w.stranger(), w.Post(0, w.member(), "a grape")
 		before := w.count(schema.FamilyReceived, idOf(fan))
 		w.deliver(fan, reaction(fan, "Create", w.note(post)), 0)
@@ -258,7 +255,7 @@ func TestAReplyThatGoesToNoOtherServerNeedsNoSecondWrite(t *testing.T) {
 }
 
 func TestAServerHearsThatAnAccountIsDeletedJustAfterItsLike(t *testing.T) {
-	simulateWindows(t, false, func(w windows) {
+	simulateWindows(t, func(w windows) {
 		ada := w.member()
 		fan, post := w.stranger(schema.User(ada.ID).Slot), w.Post(0, ada, "a grape")
 		w.held.Store(int32(w.leaderOf(fan)))
@@ -275,7 +272,7 @@ func TestAServerHearsThatAnAccountIsDeletedJustAfterItsLike(t *testing.T) {
 }
 
 func TestAnUndoEndsALikeWhicheverOfThemReachesALeaderThatIsCutOff(t *testing.T) {
-	simulateWindows(t, false, func(w windows) {
+	simulateWindows(t, func(w windows) {
 		ada := w.member()
 		for _, noticed := range []time.Duration{0, 10 * time.Second} {
 			for first := range 2 {
@@ -301,33 +298,32 @@ func TestAnUndoEndsALikeWhicheverOfThemReachesALeaderThatIsCutOff(t *testing.T) 
 	})
 }
 
-func TestUntilTheUpgradeIsFinalizedAnActivityHasTheRowsOfThePreviousRelease(t *testing.T) {
-	simulateWindows(t, true, func(w windows) {
-		ctx, ada := w.T.Context(), w.member()
-		zoe, fan, post := w.stranger(), w.stranger(schema.User(ada.ID).Slot), w.Post(0, ada, "a grape")
-		early, missing := zoe.NewStatusID(), inboundWith(zoe.Note("late"), "id", zoe.NewStatusID())
-		w.held.Store(int32(w.leaderOf(fan)))
-		w.deliver(zoe, zoe.Activity("Create", inboundWith(zoe.Note("early"), "id", early)), 0)
-		w.deliver(fan, reaction(fan, "Like", w.note(post)), 0)
-		w.Equal("1 1", w.indexed(early), w.count(schema.FamilyRemoteReader, post))
-		w.held.Store(0)
-
-		uri := missing["id"].(string)
+func TestAReplyThatAnEarlierReleaseListedIsJoinedWithItsParent(t *testing.T) {
+	simulateWindows(t, func(w windows) {
+		ctx, zoe, fan := w.T.Context(), w.stranger(), w.stranger()
+		uri := zoe.NewStatusID()
 		w.deliver(fan, reaction(fan, "Create", uri), 0)
 		w.idle()
-		w.Equal("1", w.indexed("replies to "+uri))
-		unknownThen := store.Mutation{Key: schema.Awaited(idOf(fan), uri), Op: store.Remove}
-		w.Succeeds(w.Nodes[0].Store().Write(ctx, store.Write{Mutations: []store.Mutation{unknownThen}}))
-		w.Succeeds(w.Operator().FinalizeUpgrade(ctx))
+		then := schema.AwaitedByHash(idOf(fan), uri)
+		for _, m := range []store.Mutation{
+			{Key: schema.Awaited(idOf(fan), uri), Op: store.Remove},
+			schema.AddBirth(then, []byte(w.postsOf(0, fan)[0].ID)),
+		} {
+			w.Succeeds(w.Nodes[0].Store().Write(ctx, store.Write{Mutations: []store.Mutation{m}}))
+		}
 		w.Settle()
-		w.deliver(zoe, zoe.Activity("Create", missing), 0)
+		w.Equal("1", w.indexed("replies to "+uri))
+
+		parent := inboundWith(zoe.Note("late"), "id", uri)
+		beforeUpgrade := time.Now().Add(-24 * time.Hour).UTC().Format(time.RFC3339)
+		w.deliver(zoe, zoe.Activity("Create", inboundWith(parent, "published", beforeUpgrade)), 0)
 		w.idle()
 		w.Counts(0, nil, w.postsOf(0, zoe)[0].ID, social.PostCounts{Replies: 1})
 	})
 }
 
 func TestNoNodeAcceptsAReplacedKeyFromItsCache(t *testing.T) {
-	simulateWindows(t, false, func(w windows) {
+	simulateWindows(t, func(w windows) {
 		old := w.stranger()
 		for i := range w.Nodes {
 			w.deliver(old, old.Activity("Create", old.Note("with the first key")), i)

@@ -16,7 +16,7 @@ func (s *Service) removal(tx context.Context, a social.Action, m target) ([]stor
 	switch {
 	case a.Action == social.ActPurge && m.post != "":
 		return append(m.content.removal(), store.Mutation{Key: schema.HiddenPost(m.post), Op: store.Remove}), nil
-	case p == nil || !m.isToldOf(a.Action) || !s.Policy.Version.Enables(schema.WholeCases):
+	case p == nil || !m.isToldOf(a.Action):
 		return m.content.removal(), nil
 	}
 	row, err := s.Rows.Get(tx, schema.Post(p.ID))

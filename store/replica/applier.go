@@ -56,6 +56,14 @@ type work interface {
 	size() int64
 }
 
+// barrier is work without effect. It is done when everything queued before it is done.
+type barrier chan error
+
+func (b barrier) size() int64            { return 0 }
+func (b barrier) add(*engineBatch) error { return nil }
+func (b barrier) finish(err error)       { b <- err }
+func (b barrier) wait() error            { return <-b }
+
 const (
 	queueLen   = 4096     // maximum number of queued work items
 	queueBytes = 32 << 20 // maximum total size of queued work

@@ -40,8 +40,6 @@ type cluster struct {
 	lacking map[p2p.NodeID]string
 	// edges has the nodes that start as edge nodes.
 	edges map[p2p.NodeID]bool
-	// upgrading is a node for which an upgrade is not finalized.
-	upgrading atomic.Value
 	// calling, if set, is called before each call between nodes.
 	calling atomic.Pointer[func(from, to p2p.NodeID, protocol string)]
 	// sending, if set, is called before each one-way message.
@@ -153,7 +151,7 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed, Defaults: defaults,
 		Indexes: cmp.Or(c.derives, byValue(1)), AllHaveIndexes: func() bool { return !c.unused.Load() },
-		Public: c.public, Finalized: func() bool { return c.upgrading.Load() != id },
+		Public: c.public,
 		Container: func(k store.Key) (store.Key, bool) {
 			return key(int(k.Slot), "container"), k.Family == contained
 		},

@@ -19,7 +19,7 @@ func (eb *engineBatch) containersOf(d *delta) (containers []store.Entry, _ error
 		k, isContained := eb.ap.cfg.Container(e.Key)
 		isThere := func(e store.Entry) bool { return e.Key == k }
 		if !isContained || !e.Row.Exists() || slices.ContainsFunc(containers, isThere) ||
-			slices.ContainsFunc(d.rows, isThere) || !eb.ap.cfg.Finalized() {
+			slices.ContainsFunc(d.rows, isThere) {
 			continue
 		}
 		r, err := eb.read(k)

@@ -21,7 +21,6 @@ const (
 	protoWrites    = "replica/writes/4" // writes of any partitions -> which were applied
 	protoPush      = "replica/push"     // batch -> nothing, when durable
 	protoHold      = "replica/hold"     // batch -> nothing, when kept for unreachable owners
-	protoSeen      = "replica/seen"     // replica -> highest known sequence numbers
 	protoStopped   = "replica/stopped"  // nonce -> nothing, when it is kept
 	protoStarted   = "replica/started"  // nonce -> whether it is the one that was kept
 	protoSync      = "replica/sync"     // digests

@@ -109,7 +109,7 @@ func (ae *antiEntropy) inherit(ctx context.Context, peer p2p.NodeID, id store.Pa
 	err := ae.net.call(within, peer, protoProgress, id, &reply)
 	if errors.Is(err, wire.ErrNotServing) || err == nil && (reply.Vector == nil || reply.Rules < ae.cfg.Rules) {
 		p.noProgress.peer, p.noProgress.at = peer, time.Now()
-		return nil // the peer runs an earlier release, or cannot tell
+		return nil // the peer has older rules, or cannot tell
 	}
 	if err != nil {
 		return err

@@ -465,7 +465,10 @@ func TestEmptyDiskDoesNotServeReads(t *testing.T) {
 func TestPeerSendingGarbageIsBanned(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		for range 100 {
-			for _, protocol := range []string{"push", "hold", "bundle/4", "writes/4", "ack", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write", "write/4"} {
+			for _, protocol := range []string{
+				"push", "hold", "bundle/4", "writes/4", "ack", "ring", "sync", "vecs", "fetch", "snapshot", "read",
+				"write", "write/4",
+			} {
 				c.net.Inject(id(2), id(0), "replica/"+protocol, []byte("garbage"))
 			}
 		}

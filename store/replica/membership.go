@@ -16,7 +16,6 @@ var (
 	ErrLastMember    = membership.ErrLastMember
 	ErrGone          = membership.ErrGone
 	ErrAlive         = membership.ErrAlive
-	ErrUpgrading     = membership.ErrUpgrading
 	ErrUnknownMember = membership.ErrUnknownMember
 )
 
@@ -38,7 +37,7 @@ func (rm *ringMember) openManager() (err error) {
 	cfg := &rm.cfg
 	rm.manager, err = membership.Open(rm.ctx, membership.Config{
 		Self: cfg.Self, Node: memberHost{rm}, Cluster: cfg.Cluster, Attachments: cfg.Attachments,
-		Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge, Finalized: cfg.Finalized,
+		Weight: cfg.Weight, AutoWeight: cfg.AutoWeight, Zone: cfg.Zone, Edge: cfg.Edge,
 		Transport: rm.net.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members,
 		Malformed: rm.net.malformed, Log: cfg.Log,
 	})
@@ -64,10 +63,10 @@ func (rm *ringMember) Left() <-chan struct{} { return rm.manager.Left() }
 // Forget removes a dead member from the ring, or returns ErrUnknownMember or ErrAlive.
 func (rm *ringMember) Forget(id p2p.NodeID) error { return rm.manager.Forget(id) }
 
-// Replace has others make up the copies of a dead member, or returns an error of Forget or ErrUpgrading.
+// Replace has others make up the copies of a dead member, or returns an error of Forget.
 func (rm *ringMember) Replace(id p2p.NodeID) error { return rm.manager.Replace(id) }
 
-// SetCopies begins to change the number of copies, or returns ErrUpgrading.
+// SetCopies begins to change the number of copies.
 func (rm *ringMember) SetCopies(n int) error { return rm.manager.SetCopies(n) }
 
 // Drain makes the store refuse the reads and writes of peers while other members can serve them.

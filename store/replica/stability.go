@@ -181,7 +181,7 @@ func (w *pruneWork) listOverdue(eb *engineBatch, entries []logEntry) (overdue, e
 	late, vector := eb.peek(w.partition).overdue, eb.ap.partitions[w.partition].vector
 	for i := range entries {
 		e := &entries[i]
-		if e.value == nil || !eb.ap.cfg.Finalized() { // the previous release does not know the list
+		if e.value == nil {
 			continue
 		}
 		rows, err := consumeTouched(e.value, wire.Packed())

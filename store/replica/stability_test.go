@@ -18,13 +18,16 @@ type unclosable struct{ store.Engine }
 
 func (unclosable) Close() error { return nil }
 
-// The second of three writes ends a birth that has not arrived. The previous release cannot list it as overdue.
+// The second of three writes ends a birth that has not arrived. The first has filled the list of overdue births.
 func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
-	upgrading := func(c *Config) { c.Finalized = func() bool { return false } }
+	var lost []causal.Dot
+	for seq := range uint64(maxOverdue) {
+		lost = append(lost, causal.Dot{Replica: 3, Seq: seq + 1})
+	}
 	for _, restarted := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			engine := unclosable{memdb.New()}
-			s, stop := founder(t, engine, upgrading)
+			s, stop := founder(t, engine)
 			defer func() { stop() }()
 			dot := func(seq uint64) causal.Dot { return causal.Dot{Replica: 1, Seq: seq} }
 			late := causal.Dot{Replica: 2, Seq: 1}
@@ -51,11 +54,11 @@ func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
 				}
 				return string(left.Append(nil))
 			}
-			push(dot(1), crdt.Row{}.Put(dot(1), 1, nil))
+			push(dot(1), crdt.Row{Removed: lost})
 			push(dot(2), crdt.Row{Removed: []causal.Dot{late}})
 			if restarted {
 				stop()
-				s, stop = founder(t, engine, upgrading)
+				s, stop = founder(t, engine)
 			}
 			push(dot(3), crdt.Row{}.Put(dot(3), 1, nil))
 			want := causal.NewVector()

@@ -39,8 +39,6 @@ type Config struct {
 	// Edge means that the node stays out of the ring and holds no hints: it only forwards requests
 	// to owners. It has no effect on a node that is already a member.
 	Edge bool
-	// Finalized reports whether no node can run the previous release any more; default always.
-	Finalized func() bool
 
 	// Indexed reports whether ScanIndex supports a family.
 	Indexed func(store.Family) bool
@@ -238,9 +236,6 @@ func (c *Config) setDefaults() {
 	if c.AllHaveIndexes == nil {
 		c.AllHaveIndexes = func() bool { return true }
 	}
-	if c.Finalized == nil {
-		c.Finalized = func() bool { return true }
-	}
 	if c.Stamp == nil {
 		c.Stamp = func(store.Key) uint64 { return 0 }
 	}
@@ -284,7 +279,6 @@ func (s *Store) register() {
 	handle(nw, protoFetch, s.antiEntropy.handleFetch)
 	handle(nw, protoSnapshot, s.antiEntropy.handleSnapshot)
 	handle(nw, protoProgress, s.antiEntropy.handleProgress)
-	handle(nw, protoSeen, s.writePath.handleSeen)
 	handle(nw, protoStopped, s.writePath.handleStopped)
 	handle(nw, protoStarted, s.writePath.handleStarted)
 	handle(nw, protoCompare, s.antiEntropy.handleCompare)

@@ -134,13 +134,7 @@ func (h streamHost) Patience() time.Duration                 { return probeFacto
 
 func (h streamHost) Now() time.Time { return h.cfg.Now() }
 
-// Work sends none while the previous release may run, which cannot read a batch that has it.
-func (h streamHost) Work() (watermark.Update, bool) {
-	if !h.cfg.Finalized() {
-		return watermark.Update{}, false
-	}
-	return h.watermarks.Update(), true
-}
+func (h streamHost) Work() watermark.Update { return h.watermarks.Update() }
 
 func (h streamHost) Offers(p store.Partition) bool {
 	return h.copies.serves(p) && !h.net.membership.Redirects()

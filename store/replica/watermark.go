@@ -20,7 +20,7 @@ type watermarkRequest struct {
 type watermarkReply struct {
 	Report  watermark.Report `cbor:"1,keyasint"`
 	Changes stream.Part      `cbor:"2,keyasint"`
-	Epoch   uint64           `cbor:"3,keyasint,omitempty"` // of the change stream; the previous release sends none
+	Epoch   uint64           `cbor:"3,keyasint,omitempty"` // of the change stream
 }
 
 // Watermarks returns the watermarks of lists. They count on fan-out to call TakeLogged.
@@ -64,11 +64,10 @@ func (r *reporters) Peers() (peers []watermark.Peer) {
 	return peers
 }
 
-// ReachesAll does not count on nodes of the previous release, which let a refused batch hold the watermark back.
 func (r *reporters) ReachesAll() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.silent) == 0 && r.net.reachesAll() && r.cfg.Finalized()
+	return len(r.silent) == 0 && r.net.reachesAll()
 }
 
 func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {

@@ -89,26 +89,17 @@ func pollWhileAllWrite(c *cluster, reader p2p.NodeID) map[p2p.NodeID]int {
 	return maps.Clone(asked)
 }
 
-// A node in an upgrade sends the batches of the previous release.
-func TestABusySourceIsAskedForItsWorkOnlyIfItsBatchesLackIt(t *testing.T) {
-	for _, isUpgrading := range []bool{false, true} {
-		t.Run(fmt.Sprint("upgrading=", isUpgrading), func(t *testing.T) {
-			simulateBits(t, 6, 6, lan, func(c *cluster) {
-				reader := id(0)
-				sources := slices.Sorted(maps.Keys(sourcesOf(c, reader)))
-				if isUpgrading {
-					c.upgrading.Store(sources[0])
-				}
-				asked := pollWhileAllWrite(c, reader)
-				for _, n := range c.running()[1:] {
-					want := !slices.Contains(sources, n.id) || c.upgrading.Load() == n.id
-					if got := asked[n.id] > 0; got != want {
-						c.t.Errorf("%s is asked %d times; the sources are %v", n.id, asked[n.id], sources)
-					}
-				}
-			})
-		})
-	}
+func TestABusySourceIsNotAskedForItsWork(t *testing.T) {
+	simulateBits(t, 6, 6, lan, func(c *cluster) {
+		reader := id(0)
+		sources := slices.Sorted(maps.Keys(sourcesOf(c, reader)))
+		asked := pollWhileAllWrite(c, reader)
+		for _, n := range c.running()[1:] {
+			if isAsked := asked[n.id] > 0; isAsked == slices.Contains(sources, n.id) {
+				c.t.Errorf("%s is asked %d times; the sources are %v", n.id, asked[n.id], sources)
+			}
+		}
+	})
 }
 
 // readOwnWrites has the nodes write in turn for a second, and each writer wait for the watermark to pass its write.
@@ -150,17 +141,5 @@ func TestAnOwnerWithAFullDiskDoesNotHoldTheWatermarkBack(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		c.nodes[id(2)].db.Fill(true)
 		readOwnWrites(c, c.running()[:2])
-	})
-}
-
-func TestAReaderWaitsOnlyBrieflyForStalledWorkUntilAnUpgradeIsFinalized(t *testing.T) {
-	simulate(t, 3, lan, func(c *cluster) {
-		c.upgrading.Store(id(0))
-		defer c.on(id(1)).Watermarks().Begin(watermark.Replicating).End()
-		began := time.Now()
-		c.on(id(0)).Watermarks().Await(c.t.Context(), watermark.Posts, began, true)
-		if waited := time.Since(began); waited < time.Second || waited > 3*time.Second {
-			c.t.Errorf("the reader has waited for %s", waited)
-		}
 	})
 }

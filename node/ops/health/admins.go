@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"slices"
 
 	"grapevine/node/apitypes"
@@ -12,7 +11,7 @@ import (
 func ForAdmins(all apitypes.Overview) apitypes.AdminOverview {
 	out := apitypes.AdminOverview{Status: apitypes.HealthOK, Nodes: len(all.Nodes), Lacks: []string{}}
 	if len(all.Problems) > 0 {
-		out.Status = cmp.Or(all.Problems[0].Severity, apitypes.HealthDegraded)
+		out.Status = all.Problems[0].Severity
 	}
 	for _, n := range all.Nodes {
 		if n.Health != nil {
@@ -26,7 +25,7 @@ func ForAdmins(all apitypes.Overview) apitypes.AdminOverview {
 		if lack := finding.Code(f.Code).Kind().Lack; lack != "" && !slices.Contains(out.Lacks, lack) {
 			out.Lacks = append(out.Lacks, lack)
 		}
-		if f.Code != "" && finding.IsProblem(f.Severity) && !slices.Contains(out.Problems, f.Code) {
+		if finding.IsProblem(f.Severity) && !slices.Contains(out.Problems, f.Code) {
 			out.Problems = append(out.Problems, f.Code)
 		}
 	}

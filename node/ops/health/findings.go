@@ -95,7 +95,7 @@ func (s Reports) complaints() (found []finding.Finding) {
 			who = "nodes"
 		}
 		found = append(found, finding.Finding{
-			Code: p.Code, Severity: cmp.Or(p.Severity, apitypes.HealthDegraded), // the previous release may send none
+			Code: p.Code, Severity: p.Severity,
 			What: fmt.Sprintf("%s %s: %s", who, strings.Join(by[p], ", "), p.What), Cause: causes[p], Do: p.Do,
 		})
 	}

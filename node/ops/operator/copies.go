@@ -29,10 +29,7 @@ func (s *Service) ChangeRing(ctx context.Context, patch apitypes.RingPatch) (api
 		return apitypes.Ring{}, social.Errorf(social.Conflict,
 			"node %s lacks the disk space for %d copies; enlarge its disk, or add a node", full.Short(), patch.Copies)
 	}
-	switch err := s.cfg.Store.SetCopies(patch.Copies); {
-	case errors.Is(err, replica.ErrUpgrading):
-		return apitypes.Ring{}, social.ErrUpgrading
-	case err != nil:
+	if err := s.cfg.Store.SetCopies(patch.Copies); err != nil {
 		return apitypes.Ring{}, err
 	}
 	s.cfg.Log.Info("changing the number of copies at the operator's request", "copies", patch.Copies)
@@ -74,7 +71,7 @@ func (s *Service) ReplaceDown(after time.Duration) tasks.Task {
 // replaceable returns the owners that are down, if this node reaches more than half of all owners. Otherwise it may be
 // on the smaller side of a split, and the time does not count.
 func (s *Service) replaceable() (down []p2p.NodeID) {
-	if s.isEdge() || !s.cfg.Finalized() {
+	if s.isEdge() {
 		return nil
 	}
 	owners, reached := 0, 0

@@ -61,8 +61,6 @@ type Config struct {
 	Hold    func([]store.Entry, time.Time) []store.Entry
 	Rows    store.Rows
 	Secrets Secrets
-	// Finalized is that of replica.Config.
-	Finalized func() bool
 	// BlockBytes returns the size of the node's file blocks.
 	BlockBytes func() int64
 	// Reachable reports whether there is a connection to a peer.

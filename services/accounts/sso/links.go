@@ -177,8 +177,6 @@ func (s *Service) settleLinks(ctx context.Context, old schema.Provider, next *sc
 		return &social.Error{Kind: social.Conflict, Field: "links", Detail: fmt.Sprintf(
 			"is required, because the links of %s to %s would stop working; keep them if the new issuer has the "+
 				"same people under the same subjects, and otherwise drop them", accounts(counts[from]), from)}
-	case !s.cfg.Version.Enables(schema.MovedIssuers):
-		return social.ErrUpgrading
 	}
 	next.Moves[next.Issuer], next.MovedAt[next.Issuer] = from, s.cfg.Now().UTC()
 	next.Imported.Claim, next.Imported.TrustsEmail = old.Imported.Claim, old.Imported.TrustsEmail

@@ -36,8 +36,7 @@ type Config struct {
 	Load  func(context.Context) (schema.Provider, error)
 	Store func(context.Context, schema.Provider) error
 	// Record adds a change of an account's link to the audit log.
-	Record  func(ctx context.Context, u social.User, what string) error
-	Version schema.ClusterVersion
+	Record func(ctx context.Context, u social.User, what string) error
 	// WithClient adds the HTTP client that reaches the provider, as oauth2.HTTPClient.
 	WithClient func(context.Context) context.Context
 	// GetJSON reads a resource of the provider with a bearer token.

@@ -67,7 +67,6 @@ func (s *Service) proofOf(a account, text string) proof {
 	}
 	for _, secret := range s.secrets.Load().Accepted() {
 		if hmac.Equal([]byte(text), []byte(signTicket(secret, b[:ticketSigned], a))) {
-			// The previous release has random bytes in place of the time.
 			age := s.now().Sub(time.Unix(int64(binary.BigEndian.Uint32(b[5:])), 0))
 			return proof{method: method(b[0]), isRecent: method(b[0]) != byProvider || age.Abs() < TicketLife}
 		}

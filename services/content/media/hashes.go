@@ -92,7 +92,7 @@ func (s *Service) listSums(ctx context.Context, files []store.Entry) error {
 			ms, keys = append(ms, put), append(keys, put.Key)
 		}
 	}
-	if len(keys) == 0 || !s.cfg.Version.Enables(schema.FileSums) {
+	if len(keys) == 0 {
 		return nil
 	}
 	rows, err := s.cfg.Rows.GetMany(ctx, keys)

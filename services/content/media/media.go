@@ -49,8 +49,6 @@ type Config struct {
 	Screen func(ctx context.Context, field string, texts ...string) error
 	// HasFederated reports whether other servers may have the community's posts. Nil means that they do not.
 	HasFederated func(context.Context) bool
-	// Version may be nil.
-	Version schema.ClusterVersion
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Log may be nil.

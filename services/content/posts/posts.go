@@ -55,8 +55,6 @@ type Config struct {
 	Prefetcher store.Prefetcher
 	// Steady reports whether all nodes have been reachable for a while. Nil means always.
 	Steady func() bool
-	// Version is that of the cluster. Nil means the latest.
-	Version schema.ClusterVersion
 	// AlertAutoDelete, which may be nil, tells a member of a new rule.
 	AlertAutoDelete func(ctx context.Context, user string) error
 }
@@ -74,7 +72,6 @@ type Service struct {
 	autoDeletions   *rate.Limiter
 	alertAutoDelete func(ctx context.Context, user string) error
 	steady          func() bool
-	version         schema.ClusterVersion
 	// These five may be nil.
 	federation   Federation
 	handleDomain func() string
@@ -99,7 +96,7 @@ func New(cfg Config) *Service {
 	}
 	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	s.autoDeletions = rate.NewLimiter(rate.Every(time.Minute/deletionsOfNode), deletionsOfNode)
-	s.alertAutoDelete, s.steady, s.version = cfg.AlertAutoDelete, cfg.Steady, cfg.Version
+	s.alertAutoDelete, s.steady = cfg.AlertAutoDelete, cfg.Steady
 	if s.steady == nil {
 		s.steady = func() bool { return true }
 	}

@@ -119,7 +119,7 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 	defer s.watermarks.Begin(watermark.Writing).End()
 	p, now := r.Post, s.now()
 	// No other account has a better claim to a URI than the one that it names.
-	needsIndex := schema.AuthorIn(p.Origin.URI) != p.Author || !s.version.Enables(schema.OneWriteActivities)
+	needsIndex := schema.AuthorIn(p.Origin.URI) != p.Author
 	if needsIndex {
 		if err := s.checkUnclaimed(ctx, p); err != nil {
 			return p, err

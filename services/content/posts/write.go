@@ -290,7 +290,7 @@ func Unhiding(p social.Post, hidden schema.Hidden, action string) []store.Mutati
 }
 
 // Restoration returns the mutations that bring back a post that was removed without being hidden, as before
-// schema.WholeCases. Its media are new uploads.
+// data format 6. Its media are new uploads.
 // They fail with store.ErrExists until fan-out has finished with the removal.
 func Restoration(p social.Post, action string) []store.Mutation {
 	ms := creation(p, p.ReplyToAuthor).Mutations

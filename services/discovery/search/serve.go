@@ -32,7 +32,7 @@ type request struct {
 	After      *text.Hit         `cbor:"5,keyasint,omitempty"`
 	Limit      int               `cbor:"6,keyasint"`
 	audience
-	Before *text.Hit `cbor:"9,keyasint,omitempty"` // later hits are not needed; older nodes send them anyway
+	Before *text.Hit `cbor:"9,keyasint,omitempty"` // later hits are not needed
 }
 
 // answer is a node's result. Unanswered lists the partitions that it does not serve or

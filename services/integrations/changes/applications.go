@@ -142,11 +142,7 @@ func (a *Applications) record(ctx context.Context, d social.ApplicationKey) erro
 }
 
 func listing(d social.ApplicationKey) store.Mutation {
-	m := store.Mutation{Key: schema.ApplicationKey(schema.KeyKnown, d.ID), Op: store.Put, Value: schema.Document(d)}
-	if d.Accounts {
-		m.Fields = []store.FieldValue{schema.Flag(schema.FieldLogsIn, true)}
-	}
-	return m
+	return store.Mutation{Key: schema.ApplicationKey(schema.KeyKnown, d.ID), Op: store.Put, Value: schema.Document(d)}
 }
 
 // revocation returns the mutations that write one of schema.KeyRevocations.

@@ -40,7 +40,6 @@ func (s *Service) Order(ctx context.Context, who social.Identity, in social.NewJ
 		return social.Job{}, err
 	}
 	b := batch{who: who, once: s.once(who, in.Queue, in.Once), jobs: []social.NewJob{in}, files: files}
-	b.fields = schema.PendingPostFields(in)
 	if actsForAccount(in.Queue) {
 		authorized, err := lookup.Authorize(ctx, s.cfg.Rows, who)
 		if err != nil {

@@ -22,9 +22,6 @@ var errNoInvite = &social.Error{
 
 // Precheck returns the error with which Admit would reject a sign-up now.
 func (s *Service) Precheck(ctx context.Context, n social.NewUser) error {
-	if n.Data != "" && !s.Version.Enables(schema.AppData) { // before the name is claimed and the invitation used
-		return social.ErrUpgrading
-	}
 	_, _, err := s.checkSignUp(ctx, n)
 	return err
 }

@@ -119,7 +119,7 @@ var (
 	FieldExpires      = field(Field{Number: 1, Name: "expiry"}, FamilyLogIn)                         // of the latest token
 	FieldTokenDigests = field(Field{Number: 2, Name: "digests of tokens"}, FamilyLogIn, FamilyGrant) // of the latest ones
 	// The key that made the login: see LogInKey.
-	FieldLogInKey = field(Field{Number: 3, Name: "application key", Feature: ApplicationAccounts}, FamilyLogIn)
+	FieldLogInKey = field(Field{Number: 3, Name: "application key"}, FamilyLogIn)
 
 	FamilyImported = family(Kind{Number: 15, Name: "imported ids", Key: Parts{label("name")},
 		Origin: source, Lifetime: never, Handler: nobody,
@@ -170,7 +170,7 @@ var (
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
 		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants})
 	// The name of the application that created the account. Such a link has no issuer, and a reset does not disable it.
-	FieldApplication = field(Field{Number: 1, Name: "application", Feature: ApplicationAccounts}, FamilyIdentity)
+	FieldApplication = field(Field{Number: 1, Name: "application"}, FamilyIdentity)
 
 	FamilyIdentified = family(Kind{Number: 193, Name: "accounts of the identity",
 		Key:    Parts{label("identity"), userID("user")},

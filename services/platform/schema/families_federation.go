@@ -8,7 +8,7 @@ var (
 		Origin: source, Lifetime: withAccount, Handler: everyOwner,
 		Export: notExported(ofOtherServers), Restore: notRestored(ofOtherServers), Feed: notFed(ofOtherServers), Access: Neutral})
 	// FieldAtAuthor marks the alias of a URI that names its author. It needs no reverse index row: see AuthorIn.
-	FieldAtAuthor = field(Field{Number: 1, Name: "found at its author", Feature: OneWriteActivities}, FamilyAlias)
+	FieldAtAuthor = field(Field{Number: 1, Name: "found at its author"}, FamilyAlias)
 
 	FamilyAliasOf = family(Kind{Number: 241, Name: "accounts of the remote identifier", Key: Parts{label("alias"), userID("user")},
 		Origin: reverseOf(FamilyAlias), Lifetime: withAccount, Handler: leader})

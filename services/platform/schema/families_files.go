@@ -32,10 +32,10 @@ var (
 	FamilyBlockUse = family(Kind{Number: 62, Name: "block references", Key: Parts{blockHash("block"), label("file"), label("offset")},
 		Origin: reverseOf(FamilyPiece), Lifetime: withFile, Handler: nobody, Indexed: true})
 	FamilyFileSum = family(Kind{Number: 237, Name: "sums of the file", Key: Parts{label("file"), blockHash("sum")},
-		Origin: source, Lifetime: withFile, Handler: leader, Feature: FileSums,
+		Origin: source, Lifetime: withFile, Handler: leader,
 		Export: notExported(inParent), Restore: notRestored(inParent), Feed: notFed(inParent), Access: Neutral})
 	FamilySummedFile = family(Kind{Number: 238, Name: "files with the sum", Key: Parts{blockHash("sum"), label("file")},
-		Origin: reverseOf(FamilyFileSum), Lifetime: withFile, Handler: nobody, Feature: FileSums})
+		Origin: reverseOf(FamilyFileSum), Lifetime: withFile, Handler: nobody})
 	FamilyUnreferencedFile = family(Kind{Number: 63, Name: "new file", Key: Parts{label("file")},
 		Origin: from(FamilyFile), Lifetime: withFile, Handler: nobody, Indexed: true,
 		Restore: Restore{Phase: PhasePieces, OnlyDeleted: true}})

@@ -35,11 +35,10 @@ var (
 	FamilyApplicationKey = family(Kind{Number: 58, Name: "keys of applications", Key: Parts{label("community"), label("kind"), label("id")},
 		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Reads: store.PreferMajority,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Grants})
-	// Marks the listing of a key with ApplicationKey.Accounts, so that it waits for the feature.
-	FieldLogsIn = field(Field{Number: 1, Name: "logs users in", Feature: ApplicationAccounts}, FamilyApplicationKey)
+	_ = field(Field{Number: 1, Name: "logs users in"}, FamilyApplicationKey) // no longer written
 	// Every request of an application's users checks their key, so it needs revocations that can be cached.
 	FamilyRevocationCopy = family(Kind{Number: 195, Name: "revoked keys, for logins",
-		Key: Parts{label("community"), label("kind"), label("id")}, Feature: RevocationCopies,
+		Key:    Parts{label("community"), label("kind"), label("id")},
 		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Cached: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity),
 		Access: Restricts})
@@ -97,10 +96,10 @@ var (
 	FieldJobErrors   = field(Field{Number: 3, Name: "errors"}, FamilyJob)
 	FieldJobOrigin   = field(Field{Number: 4, Name: "origin"}, FamilyJob) // of a job whose id is derived from an Idempotency-Key
 	FieldJobProgress = field(Field{Number: 70, Name: "progress"}, FamilyJob)
-	// See PendingPostFields.
-	FieldPostHasData = field(Field{Number: 130, Name: "post has data", Feature: AppData}, FamilyJob)
 
-	FieldJobErrorCode = field(Field{Number: 5, Name: "error code", Feature: JobErrorCodes}, FamilyJob)
+	_ = field(Field{Number: 130, Name: "post has data"}, FamilyJob) // no longer written
+
+	FieldJobErrorCode = field(Field{Number: 5, Name: "error code"}, FamilyJob)
 
 	FamilyJobPlace = family(Kind{Number: 72, Name: "job index", Key: Parts{userID("user"), label("queue"), label("place")},
 		Origin: source, Lifetime: withQueue, Handler: nobody,

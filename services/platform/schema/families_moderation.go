@@ -18,7 +18,7 @@ var (
 	FieldHeldPost      = field(Field{Number: 70, Name: "held post"}, FamilyReport) // the remote post that it holds
 	FieldReportExpires = field(Field{Number: 71, Name: "expiry"}, FamilyReport)
 	// A Document of FileHashes, which stays when the report is resolved.
-	FieldReportedFiles = field(Field{Number: 74, Name: "hashes of files", Feature: WholeCases}, FamilyReport)
+	FieldReportedFiles = field(Field{Number: 74, Name: "hashes of files"}, FamilyReport)
 
 	FamilyReported = family(Kind{Number: 81, Name: "reports on the account", Key: Parts{userID("user"), label("subject"), label("reporter"), label("report")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
@@ -38,11 +38,11 @@ var (
 		Export: notExported(ofModerators), Restore: notRestored(temporary), Feed: notFed(ofModerators), Access: Neutral})
 	FamilyCaseEntry = family(Kind{Number: 239, Name: "further evidence for appeals",
 		Key:    Parts{userID("user"), label("action"), label("subject")},
-		Origin: source, Lifetime: withEvidence, Handler: leader, Private: true, Essential: true, Feature: WholeCases,
+		Origin: source, Lifetime: withEvidence, Handler: leader, Private: true, Essential: true,
 		Export: notExported(ofModerators), Restore: notRestored(temporary), Feed: notFed(ofModerators), Access: Neutral})
 	// It is removed with the entry of its case.
 	FamilyHiddenPost = family(Kind{Number: 194, Name: "removed post", Key: Parts{label("post")},
-		Origin: source, Lifetime: never, Handler: leader, Private: true, Essential: true, Feature: WholeCases,
+		Origin: source, Lifetime: never, Handler: leader, Private: true, Essential: true,
 		Export: notExported(ofModerators), Restore: notRestored(temporary), Feed: notFed(ofModerators), Access: Neutral})
 
 	FamilyPurged = family(Kind{Number: 232, Name: "purged content", Key: Parts{label("community"), label("name")},

@@ -48,9 +48,9 @@ var (
 	FieldRestoredBy    = field(Field{Number: 121, Name: "restored by"}, FamilyPost)                      // the restore of its account that brought it back
 
 	// When a post that was hidden was first written: see WrittenAt.
-	FieldFirstWritten = field(Field{Number: 122, Name: "first written at", Feature: WholeCases}, FamilyPost)
+	FieldFirstWritten = field(Field{Number: 122, Name: "first written at"}, FamilyPost)
 	// A social.Data.
-	FieldData = field(Field{Number: 130, Name: "data", Feature: AppData}, FamilyPost, FamilyUser)
+	FieldData = field(Field{Number: 130, Name: "data"}, FamilyPost, FamilyUser)
 
 	// Its fields list what is derived from the post, because the row outlives the post.
 	FamilyAuthorPost = family(Kind{Number: 7, Name: "posts of the author", Key: Parts{userID("user"), postID("post")},
@@ -140,7 +140,7 @@ var (
 	FamilyAutoDelete = family(Kind{Number: 188, Name: "automatic deletion", Key: Parts{userID("user"), label("what")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
 		Export: notExported(deletesAgain), Restore: notRestored(deletesAgain), Feed: notFed(personal), Access: Neutral})
-	_ = field(Field{Number: FieldAuthorized, Name: "authorized after", Feature: DisabledAutoDelete}, FamilyAutoDelete)
+	_ = field(Field{Number: FieldAuthorized, Name: "authorized after"}, FamilyAutoDelete)
 )
 
 // The quotes that a post's count includes, and revocations, which are under the quoting post.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 // pendingPost is a new post with the fields that the node sets and must remember.
@@ -25,18 +24,6 @@ func PendingPost(n social.NewPost) any {
 		p.PollDuration = n.Poll.Duration
 	}
 	return p
-}
-
-// PendingPostFields returns the fields that a new job needs if it keeps a post. The cluster version does not look
-// into payloads, and the previous release would publish the post without its data.
-func PendingPostFields(job social.NewJob) []store.FieldValue {
-	if job.Queue != social.PostsQueue && job.Queue != social.HeldQueue {
-		return nil
-	}
-	if n, err := DecodePendingPost("", job.Payload); err != nil || n.Data == "" {
-		return nil
-	}
-	return []store.FieldValue{Flag(FieldPostHasData, true)}
 }
 
 // DecodePendingPost reads the payload of such a job.

@@ -10,9 +10,9 @@ import (
 
 const (
 	// Version is the cluster version once an upgrade to this build is finalized.
-	Version = 6
+	Version = 7
 	// PreviousVersion is that of the previous release.
-	PreviousVersion = 5
+	PreviousVersion = 6
 )
 
 // Feature is something that the previous release does not know. The zero value is one that it knows.
@@ -35,44 +35,6 @@ const (
 // StoredIndexes is the reading of indexes from their owners' stored rows. Unlike other features it outlives its
 // release: it moves to Version whenever indexVersion rises.
 var StoredIndexes = feature(Feature{Name: "indexes that keep long lists and large counts fast", Version: 5})
-
-// RingSteps is the announcement of changes in the ring view. Without it, a new weight or zone takes effect at once.
-var RingSteps = feature(Feature{Name: "replacing nodes that stay down, and changing the number of copies", Version: 6})
-
-// FileSums lets a purge find the media that were made from the same upload.
-var FileSums = feature(Feature{Name: "purging copies of a picture in other sizes", Version: 6, Before: omitted})
-
-// WholeCases is what an action keeps for its appeal beyond one report and a copy of the post.
-var WholeCases = feature(Feature{
-	Name: "keeping all evidence, and a removed post's likes and replies, for an appeal", Version: 6, Before: omitted,
-})
-
-// JobErrorCodes is social.Job.ErrorCode.
-var JobErrorCodes = feature(Feature{Name: "error codes of failed jobs", Version: 6, Before: omitted})
-
-// DisabledAutoDelete is the effect of a password reset on a rule that deletes old posts.
-var DisabledAutoDelete = feature(Feature{
-	Name: "disabling automatic deletion by a password reset", Version: 6, Before: written,
-})
-
-// MovedIssuers is Provider.Moves.
-var MovedIssuers = feature(Feature{Name: "keeping the links to single sign-on when its issuer changes", Version: 6})
-
-// ApplicationAccounts is the keys that log an application's users in, with their links and logins.
-var ApplicationAccounts = feature(Feature{Name: "applications that log their own users in", Version: 6})
-
-// RevocationCopies is FamilyRevocationCopy.
-var RevocationCopies = feature(Feature{
-	Name: "ending the logins of a revoked application key", Version: 6, Before: written,
-})
-
-// AppData is social.Data.
-var AppData = feature(Feature{Name: "apps' own data on posts and profiles", Version: 6})
-
-// OneWriteActivities spares an activity its writes to other partitions: see FieldAtAuthor and ReceivedActivity.Author.
-var OneWriteActivities = feature(Feature{
-	Name: "receiving posts, likes and reposts from other servers with one write", Version: 6, Before: omitted,
-})
 
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}

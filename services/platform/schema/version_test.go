@@ -15,7 +15,7 @@ import (
 // something private.
 func TestWhatThePreviousReleaseDoesNotKnowDeclaresAFeature(t *testing.T) {
 	t.Parallel()
-	const released = "dbb6cbef" // changes only with PreviousVersion
+	const released = "1c543874" // changes only with PreviousVersion
 	previous := schema.ClusterVersion(func() int { return schema.PreviousVersion })
 	var known []string
 	for family, k := range schema.Kinds() {

@@ -39,9 +39,6 @@ type Crowd struct {
 	Journal *Journal
 	Tally   *loadgen.Tally
 	Tries   int // per action, each at a random node
-	// HoldsBackOwn, if not nil, reports whether a node's home timeline may end below the reader's newest posts,
-	// because it runs an earlier release with that fault. A gap within its page still counts.
-	HoldsBackOwn func(node int) bool
 
 	mu     sync.Mutex
 	people []*Person
@@ -299,10 +296,8 @@ func (c *Crowd) ReadHome(ctx context.Context, via *loadgen.Nodes, p *Person) {
 	for _, post := range page.Items {
 		shown[post.ID], oldest = true, post.ID
 	}
-	mayEndEarly := c.HoldsBackOwn != nil && c.HoldsBackOwn(node) && len(page.Items) > 0
 	for _, n := range p.Posts {
-		isInRange := page.Next == "" || oldest != "" && n.ID > oldest
-		if isHeldBack := mayEndEarly && n.ID > page.Items[0].ID; isInRange && !isHeldBack {
+		if page.Next == "" || oldest != "" && n.ID > oldest {
 			c.checkOwnPost(p, n.ID, node, "home", shown[n.ID], "")
 		}
 	}

@@ -164,24 +164,21 @@ func TestASessionThatDoesNotReadItsOwnWritesIsAFault(t *testing.T) {
 	}
 }
 
-func TestHomeMustShowOwnPostUnlessAnEarlierReleaseEndsItsPageBelowIt(t *testing.T) {
+func TestHomeMustShowOwnPost(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		items     string // the own post is p
-		isEarlier bool
-		faults    int
+		items  string // the own post is p
+		faults int
 	}{
-		"it is shown":                   {`{"id":"q"},{"id":"p"}`, false, 0},
-		"the page ends below it":        {`{"id":"o"}`, false, 1},
-		"so does an earlier release's":  {`{"id":"o"}`, true, 0},
-		"an earlier release has a gap":  {`{"id":"q"},{"id":"o"}`, true, 1},
-		"an earlier release shows none": {``, true, 1},
+		"it is shown":            {`{"id":"q"},{"id":"p"}`, 0},
+		"the page ends below it": {`{"id":"o"}`, 1},
+		"the page has a gap":     {`{"id":"q"},{"id":"o"}`, 1},
+		"the page is empty":      {``, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			home := func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"items":[%s]}`, c.items) }
 			l := newTestCrowd(t, after(fine, home))
-			l.HoldsBackOwn = func(int) bool { return c.isEarlier }
 			l.post(t, "post")
 			l.ReadHome(t.Context(), l.nodes, l.me)
 			if got := l.Faults(); len(got) != c.faults {

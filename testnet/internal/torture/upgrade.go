@@ -10,8 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"grapevine/node/client"
@@ -29,8 +27,6 @@ type UpgradeConfig struct {
 	Together bool
 	// Held leaves the earlier build's own upgrade unfinalized, so that its directories have the format before its own.
 	Held bool
-	// LateOwnPosts says that the earlier build has the fault of holdsBackOwn. Otherwise no node is excused.
-	LateOwnPosts bool
 }
 
 // holdUpgrade is the variable that keeps a node from finalizing.
@@ -45,20 +41,10 @@ type upgrade struct {
 	mixes          int // so far
 	factors        []*secondFactor
 	peer           *remoteServer // nil if the nodes are upgraded together
-	upgraded       sync.Map      // has the indexes of the nodes that run the later build
-	isReweighing   atomic.Bool   // from the restart of the node with a new weight until the next one is checked
 }
 
 // reweighedNode gets a new weight at each restart of a rolling upgrade, so that partitions move between the builds.
 const reweighedNode = 2
-
-// holdsBackOwn is for people.Crowd. In one release, a new weight can hold the watermark back for ten seconds,
-// and a page then lacks an own post that lies below a whole page of newer ones. It does that among its own nodes too,
-// so no later build can prevent it.
-func (u *upgrade) holdsBackOwn(node int) bool {
-	_, isUpgraded := u.upgraded.Load(node)
-	return !isUpgraded && u.isReweighing.Load()
-}
 
 // Upgrade starts a cluster of one build and, under load, restarts its nodes with a later
 // build: together, or one after another when the cluster reports that this is safe, and then back and forward again.
@@ -70,9 +56,6 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	u := &upgrade{run: newRun(cfg.Config), to: cfg.To, between: cfg.Between}
 	u.mayHaveBacklog = true
 	u.load.textOnly.Store(true)
-	if cfg.LateOwnPosts {
-		u.load.HoldsBackOwn = u.holdsBackOwn
-	}
 	restart := u.roll
 	var laterEnv []string
 	if cfg.Together {
@@ -159,13 +142,8 @@ func (u *upgrade) roll(ctx context.Context) error {
 		u.cluster.Flags[reweighedNode] = []string{"--weight", fmt.Sprint(200 >> pass)}
 		for index := 1; index <= u.Nodes; index++ {
 			u.say("node %d %s", index, step.name)
-			u.isReweighing.Store(index == reweighedNode || index == reweighedNode+1)
-			u.upgraded.Delete(index)
 			if err := u.restartNode(ctx, index); err != nil {
 				return fmt.Errorf("torture: node %d %s: %w", index, step.name, err)
-			}
-			if step.binary == u.to {
-				u.upgraded.Store(index, true)
 			}
 			if err := u.mix(ctx, index, index == u.Nodes); err != nil || !u.report.OK() {
 				return err

@@ -10,14 +10,11 @@ import (
 	"grapevine/store/ring"
 )
 
-// SetCopies announces a new number of copies, or returns ErrUpgrading.
+// SetCopies announces a new number of copies.
 func (mg *Manager) SetCopies(n int) error {
 	v := mg.View()
-	switch {
-	case v == nil:
+	if v == nil {
 		return store.ErrUnavailable
-	case !mg.cfg.Finalized():
-		return ErrUpgrading
 	}
 	v.AnnounceCopies(n)
 	return mg.adopt(v)

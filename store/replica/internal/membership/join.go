@@ -126,7 +126,7 @@ func (mg *Manager) withNewRole(m ring.Member) ring.Member {
 	role := mg.role(m)
 	mg.cfg.Log.Info("updating this node's ring entry", "weight", role.Weight, "zone", role.Zone,
 		"old weight", m.Weight, "old zone", m.Zone)
-	if m.State == ring.Joining || !mg.cfg.Finalized() {
+	if m.State == ring.Joining {
 		return mg.entry(m, m.State)
 	}
 	return m.Announce(role)

@@ -16,7 +16,6 @@ var (
 	ErrLastMember    = errors.New("replica: the only active member of a cluster cannot leave it")
 	ErrGone          = errors.New("replica: the node is no longer in the ring")
 	ErrAlive         = errors.New("replica: the node is alive: it can leave by itself")
-	ErrUpgrading     = errors.New("replica: not all nodes support this change of the ring")
 	ErrUnknownMember = errors.New("replica: no such member of the ring")
 )
 
@@ -126,11 +125,8 @@ func (mg *Manager) Forget(id p2p.NodeID) error {
 }
 
 // Replace announces a weight of 0 for a dead member, so that others make up its copies. If the member
-// returns, it announces its own weight again. Replace returns the errors of Forget, and ErrUpgrading.
+// returns, it announces its own weight again. Replace returns the errors of Forget.
 func (mg *Manager) Replace(id p2p.NodeID) error {
-	if !mg.cfg.Finalized() {
-		return ErrUpgrading
-	}
 	return mg.changeDead(id, func(m ring.Member) ring.Member { return m.Announce(ring.Role{Zone: m.Zone}) })
 }
 

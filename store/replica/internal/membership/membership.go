@@ -81,8 +81,6 @@ type Config struct {
 	Members     p2p.Members
 	// Malformed is called for a view that cannot be decoded, and returns the error for the reply.
 	Malformed func(from p2p.NodeID, err error) error
-	// Finalized is that of replica.Config. Only then can all nodes read a view with a new role or number of copies.
-	Finalized func() bool
 	Log       *slog.Logger
 
 	Weight     uint32

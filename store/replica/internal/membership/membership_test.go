@@ -70,7 +70,6 @@ func withPair(t *testing.T, edge bool, test func(t *testing.T, net *simnet.Netwo
 			n.Manager, err = Open(ctx, Config{
 				Cluster: AnyCluster{},
 				Self:    id, Node: n, Attachments: fakeAttachments{&n.attachmentsLagging}, Weight: 100, Edge: edge,
-				Finalized: func() bool { return true },
 				Transport: host.Transport(), Broadcaster: host.Broadcaster(), Members: host.Members(),
 				Malformed: func(_ p2p.NodeID, err error) error { return err }, Log: slog.New(slog.DiscardHandler),
 			})

@@ -42,16 +42,18 @@ type Batch struct {
 	At    time.Duration // on the Publisher's monotonic clock
 }
 
-// encodeBatch returns the message on a topic: a batch, followed by the source's work unless that is nil.
-func encodeBatch(b Batch, work *watermark.Update) ([]byte, error) {
+// encodeBatch returns the message on a topic: a batch, followed by the source's work.
+func encodeBatch(b Batch, work watermark.Update) ([]byte, error) {
 	message, err := cbor.Marshal(b)
-	if err != nil || work == nil {
+	if err != nil {
 		return message, err
 	}
 	rest, err := cbor.Marshal(work)
 	return append(message, rest...), err
 }
 
+// decodeBatch returns no work for a node that is still at cluster version 5, as one of the previous release may be
+// until it has heard from this one.
 func decodeBatch(message []byte) (b Batch, work *watermark.Update, err error) {
 	rest, err := cbor.UnmarshalFirst(message, &b)
 	if err == nil && len(rest) > 0 {

@@ -56,8 +56,8 @@ type Node interface {
 	Deliver(context.Context, p2p.NodeID, Part) error
 	// Now returns the cluster's time.
 	Now() time.Time
-	// Work returns this node's work since the last call, or false if batches must not have it.
-	Work() (watermark.Update, bool)
+	// Work returns this node's work since the last call.
+	Work() watermark.Update
 }
 
 // Publisher publishes the changes of the partitions that peers subscribe to. Its work does not depend on
@@ -203,7 +203,8 @@ func (pub *Publisher) After(at Position) (part Part, epoch uint64) {
 // run publishes batches until the log has no more. Subscribers recover a lost one by a renewal.
 func (pub *Publisher) run(ctx context.Context) {
 	for more := true; more && pub.awaitTurn(ctx); {
-		work := pub.work() // first, so that the batch has all that it reports as done
+		work := pub.node.Work() // first, so that the batch has all that it reports as done
+		work.Next = pub.untilTurn()
 		message, err := encodeBatch(pub.nextBatch(), work)
 		if err == nil {
 			_ = pub.topic.Publish(ctx, message)
@@ -213,16 +214,6 @@ func (pub *Publisher) run(ctx context.Context) {
 		pub.sending = more
 		pub.mu.Unlock()
 	}
-}
-
-// work returns what the next batch says about this node's work, or nil.
-func (pub *Publisher) work() *watermark.Update {
-	work, ok := pub.node.Work()
-	if !ok {
-		return nil
-	}
-	work.Next = pub.untilTurn()
-	return &work
 }
 
 // awaitTurn waits until the next batch is due, and reports false if ctx ends first.

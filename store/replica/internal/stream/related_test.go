@@ -142,7 +142,6 @@ func TestRelatedRowsOfOtherSlotsAreNotSent(t *testing.T) {
 	})
 }
 
-// The last release does not ask, and would reject further results.
 func TestRelatedRowsAreSentOnlyToACallerThatAsks(t *testing.T) {
 	withItems(t, []string{"a"}, func(p *pair) {
 		request := FillRequest{Reads: []fillRead{fillReadOf(store.RowRead(named(item, "a")))}}

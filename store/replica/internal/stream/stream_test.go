@@ -42,7 +42,6 @@ type pair struct {
 	related  store.Related // may be nil
 	replying func()        // runs while the reply to a fill is on its way; may be nil
 
-	beforeFinalizing            atomic.Bool
 	losing, unreachable, behind atomic.Bool
 	renewals                    atomic.Int32
 	delay                       atomic.Int64 // of renewals
@@ -102,8 +101,8 @@ func (p *pair) Await(context.Context, []wire.PartitionDemand) error { return nil
 func (p *pair) Get(k store.Key) (crdt.Row, error)                   { return p.rows[k], nil }
 func (p *pair) Count(store.Range) (int, error)                      { return len(p.rows), nil }
 
-func (p *pair) Now() time.Time                 { return time.Now() }
-func (p *pair) Work() (watermark.Update, bool) { return p.work.Update(), !p.beforeFinalizing.Load() }
+func (p *pair) Now() time.Time         { return time.Now() }
+func (p *pair) Work() watermark.Update { return p.work.Update() }
 
 func (p *pair) hear(_ p2p.NodeID, u watermark.Update) {
 	a, _ := p.subscriber.Answer(store.RowRead(key))

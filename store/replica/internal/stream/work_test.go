@@ -83,20 +83,15 @@ func TestABusySourcePublishesAtMultiplesOfItsIntervalAndSaysWhen(t *testing.T) {
 	})
 }
 
-func TestThePreviousReleaseReadsBatchesUntilTheUpgradeIsFinalized(t *testing.T) {
+func TestABatchWithoutWorkIsApplied(t *testing.T) {
 	withPair(t, func(t *testing.T, p *pair) {
-		p.beforeFinalizing.Store(true)
 		p.losing.Store(true)
 		p.write("second")
-		var previous struct {
-			_         struct{} `cbor:",toarray"`
-			Part      Part
-			Epoch, At uint64
+		b, _, err := decodeBatch(p.lost[0])
+		if err != nil {
+			t.Fatal(err)
 		}
-		if err := cbor.Unmarshal(p.lost[0], &previous); err != nil || len(previous.Part.Records) == 0 {
-			t.Errorf("the previous release reads %+v, %v", previous, err)
-		}
-		message, err := cbor.Marshal(previous)
+		message, err := cbor.Marshal(b)
 		if err != nil {
 			t.Fatal(err)
 		}
