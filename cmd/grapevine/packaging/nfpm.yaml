@@ -23,6 +23,7 @@ contents:
   - {src: cmd/grapevine/packaging/haproxy.cfg, dst: /usr/share/doc/grapevine/haproxy.cfg}
   - {src: cmd/grapevine/packaging/Caddyfile, dst: /usr/share/doc/grapevine/Caddyfile}
   - {src: README.md, dst: /usr/share/doc/grapevine/README.md}
+  - {src: CHANGELOG.md, dst: /usr/share/doc/grapevine/CHANGELOG.md}
   - {src: CONTRIBUTING.md, dst: /usr/share/doc/grapevine/CONTRIBUTING.md}
   - {src: docs, dst: /usr/share/doc/grapevine/docs, type: tree}
   - {src: dist/completion/bash, dst: /usr/share/bash-completion/completions/grapevine}
