@@ -96,7 +96,7 @@ var boundaries = []boundary{
 		"memberlist stays behind p2p.Members, or liveness could not be simulated"},
 	{"github.com/dgraph-io/...", []string{"store/badgerdb", "store/badgerdb/internal/workaround", "testnet/internal/bench"}, false,
 		"Badger stays behind store.Engine; the benchmark measures it bare as its baseline"},
-	{"github.com/tidwall/btree", []string{"store/memdb", "store/badgerdb"}, false,
+	{"github.com/tidwall/btree/v2", []string{"store/memdb", "store/badgerdb"}, false,
 		"an ordered map outside an engine would duplicate stored data"},
 	{"github.com/blevesearch/...", []string{"services/discovery/search/segments"}, false,
 		"a test compares with bleve's ranking; the ranking itself is ours, so that it is the same on all nodes"},

@@ -23,7 +23,7 @@ require (
 	github.com/blevesearch/snowballstem v0.9.0 // stemming for search
 	github.com/chromedp/cdproto v0.162.10 // tests: the types of Chromium's DevTools protocol
 	github.com/chromedp/chromedp v0.25.2 // tests: drives Chromium
-	github.com/clipperhouse/uax29/v2 v2.7.1 // counts characters as readers see them
+	github.com/clipperhouse/uax29/v3 v3.0.0 // counts characters as readers see them
 	github.com/coder/websocket v1.8.17 // WebSocket streams
 	github.com/coreos/go-oidc/v3 v3.22.0 // single sign-on: discovery, and checking ID tokens
 	github.com/danielgtaylor/huma/v2 v2.42.0 // validation and the OpenAPI document, from one declaration
@@ -71,15 +71,15 @@ require (
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests: validates responses against Mastodon's API schema
 	github.com/schollz/progressbar/v3 v3.19.1 // progress bars of a takeover and in the testnet
 	github.com/tetratelabs/wazero v1.12.0 // runs simulations deterministically, in WebAssembly
-	github.com/tidwall/btree v1.8.2 // ordered maps for the memory engine and the write buffers
+	github.com/tidwall/btree/v2 v2.0.0 // ordered maps for the memory engine and the write buffers
 	github.com/tink-crypto/tink-go/v2 v2.9.0 // AES-SIV encryption of cursors
 	github.com/valyala/fasthttp v1.81.0 // fiber's request types; fast response parsing in the benchmark
 	github.com/versity/versitygw v1.12.0 // the S3 protocol: signatures, policies, responses
 	github.com/wneessen/go-mail v0.8.2 // email encoding and SMTP
-	github.com/yuin/goldmark v1.8.8 // posts in Markdown that a takeover finds
+	github.com/yuin/goldmark/v2 v2.2.1 // posts in Markdown that a takeover finds
 	github.com/zeebo/xxh3 v1.2.1 // fast hashes for placement, digests and message IDs
 	go.uber.org/goleak v1.3.0 // tests: detects leaked goroutines
-	go.yaml.in/yaml/v3 v3.0.6 // the config file, with line numbers in errors, and Mastodon's settings
+	go.yaml.in/yaml/v4 v4.0.0 // the config file, with line numbers in errors, and Mastodon's settings
 	go4.org/netipx v0.0.0-20260823151212-3075585bcbeb // turns a range of IP addresses into networks
 	golang.org/x/crypto v0.62.0 // argon2id, bcrypt for imported passwords, and the ACME client
 	golang.org/x/exp v0.0.0-20261211212107-2c960c75c82f // tests: apidiff compares the public packages with the last release
@@ -155,6 +155,7 @@ require (
 	github.com/boombuler/barcode v1.0.1-0.20190219062509-6c824513bacc // indirect
 	github.com/cayleygraph/quad v1.3.0 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
+	github.com/clipperhouse/uax29/v2 v2.7.1 // indirect
 	github.com/davecgh/go-spew v1.1.2-0.20180830191138-d8f796af33cc // indirect
 	github.com/davidlazar/go-crypto v0.0.0-20200604182044-b73af7476f6c // indirect
 	github.com/decred/dcrd/dcrec/secp256k1/v4 v4.4.1 // indirect
@@ -271,6 +272,7 @@ require (
 	go.opentelemetry.io/otel/log v1.47.0 // indirect
 	go.opentelemetry.io/otel/metric v1.47.0 // indirect
 	go.opentelemetry.io/otel/trace v1.47.0 // indirect
+	go.yaml.in/yaml/v3 v3.0.6 // indirect
 	golang.org/x/tools v0.54.0 // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260921155816-b14227669459 // indirect
 	gopkg.in/ini.v1 v1.67.3 // indirect

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // TestEveryAlertNamesAValidCommand parses the commands as the program does.

@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"github.com/alecthomas/kong"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"grapevine/node/config"
 	"grapevine/testnet/testenv"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // entry is a setting in a file.
@@ -18,7 +18,7 @@ type entry struct {
 func parseFile(path string, text []byte) (map[string]entry, []error) {
 	var document yaml.Node
 	if err := yaml.Unmarshal(text, &document); err != nil {
-		return nil, []error{fmt.Errorf("--config: %s is not YAML: %s", path, strings.TrimPrefix(err.Error(), "yaml: "))}
+		return nil, []error{fmt.Errorf("--config: %s is not YAML: %s", path, syntaxError(err))}
 	}
 	if len(document.Content) == 0 {
 		return nil, nil // nothing but comments
@@ -46,6 +46,15 @@ func parseFile(path string, text []byte) (map[string]entry, []error) {
 		out[key.Value] = entry{values, place}
 	}
 	return out, all
+}
+
+// syntaxError words an error of the parser. That may notice a mistake, such as an open quote, only on a later line.
+func syntaxError(err error) string {
+	text := strings.TrimPrefix(err.Error(), "yaml: ")
+	if e, ok := errors.AsType[*yaml.LoadError](err); ok && e.ContextMsg != "" && e.ContextMark.Line < e.Mark.Line {
+		text += fmt.Sprintf(" %s that begins on line %d", e.ContextMsg, e.ContextMark.Line)
+	}
+	return text
 }
 
 // valuesOf returns the text of a scalar, or of the scalars of a list.

@@ -58,6 +58,16 @@ func TestAListInTheFileMayBeEmpty(t *testing.T) {
 	}
 }
 
+func TestASyntaxErrorNamesTheLineOfTheMistake(t *testing.T) {
+	t.Parallel()
+	for _, mistake := range []string{"zone", `zone: "a`, "zone: [a", " zone: a", "\tzone: a"} {
+		_, err := load(t, "http: :7400\n"+mistake+"\ndata: d\n", nil)
+		if err == nil || !strings.Contains(err.Error(), "is not YAML") || !strings.Contains(err.Error(), "line 2") {
+			t.Errorf("%q: %v", mistake, err)
+		}
+	}
+}
+
 func TestPrecedenceIsFlagEnvironmentFileDefault(t *testing.T) {
 	t.Parallel()
 	file := "data: d\nzone: file\nweight: 7\nlog-level: warn\njoin: [a:1, b:2]\n"

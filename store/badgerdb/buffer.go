@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/tidwall/btree"
+	"github.com/tidwall/btree/v2"
 
 	"grapevine/store"
 )
@@ -267,7 +267,7 @@ func (c *cursor) fill(from []byte, inclusive bool) {
 	c.at, c.end = 0, 0
 	first := headOf(from)
 	if c.step < 0 && from == nil {
-		first = math.MaxInt64
+		first = math.MaxUint32 + 1 // above all heads
 	}
 	for head, r := c.runFrom(first); r != nil; head, r = c.runFrom(head + int64(c.step)) {
 		i := 0
@@ -293,14 +293,15 @@ func (c *cursor) fill(from []byte, inclusive bool) {
 // that have no key with the prefix, and returns nil at the end.
 func (c *cursor) runFrom(from int64) (head int64, r *run) {
 	if head = headOf(c.prefix); len(c.prefix) < headBytes {
-		walk := c.heads.Ascend
-		if head = none; c.step < 0 {
-			walk = c.heads.Descend
+		found := false
+		if c.step > 0 {
+			head, found = c.heads.Seek(from)
+		} else {
+			head, found = c.heads.SeekPrev(from + 1)
 		}
-		walk(from, func(first int64) bool {
-			head = first
-			return false
-		})
+		if !found {
+			head = none
+		}
 	} else if cmp.Compare(from, head) == c.step {
 		head = none
 	}

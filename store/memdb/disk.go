@@ -67,7 +67,7 @@ func (d *disk) copy(version uint64) disk {
 	for i, s := range d.states[:n] {
 		// Copying a tree marks its nodes as shared, so that neither disk modifies the
 		// other's data.
-		c.states[i] = &state{rows: s.rows.Copy(), bytes: s.bytes, version: s.version}
+		c.states[i] = &state{rows: s.rows.Clone(), bytes: s.bytes, version: s.version}
 	}
 	c.rng = rand.New(rand.NewPCG(d.rng.Uint64(), d.rng.Uint64()))
 	return c

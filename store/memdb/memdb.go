@@ -13,7 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/tidwall/btree"
+	"github.com/tidwall/btree/v2"
 
 	"grapevine/store"
 )
@@ -64,7 +64,7 @@ func (db *DB) View(fn func(store.Snapshot) error) error {
 
 // with returns the state after applying a group of batches to s.
 func (s *state) with(g *group) *state {
-	next := &state{rows: s.rows.Copy(), bytes: s.bytes, version: s.version}
+	next := &state{rows: s.rows.Clone(), bytes: s.bytes, version: s.version}
 	for _, r := range g.requests {
 		for _, op := range r.batch.Ops {
 			next.apply(op)

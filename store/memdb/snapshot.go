@@ -8,7 +8,7 @@ import (
 type snapshot struct{ rows *tree }
 
 func (s snapshot) Get(key []byte) ([]byte, bool, error) {
-	value, ok := s.rows.Get(string(key))
+	value, ok := s.rows.Lookup(string(key))
 	if !ok {
 		return nil, false, nil
 	}
@@ -20,24 +20,24 @@ func (s snapshot) Scan(prefix, from []byte, reverse bool, fn func(key, value []b
 		return strings.HasPrefix(key, string(prefix)) && fn([]byte(key), value)
 	}
 	if !reverse {
-		s.rows.Ascend(string(later(prefix, from)), visit)
+		s.rows.Ascend(string(later(prefix, from)))(visit)
 		return nil
 	}
 	end, bounded := successor(prefix)
 	switch {
 	case len(from) > 0 && (!bounded || bytes.Compare(from, end) < 0):
-		s.rows.Descend(string(from), visit)
+		s.rows.Descend(string(from))(visit)
 	case bounded:
 		s.descendBelow(string(end), visit)
 	default:
-		s.rows.Reverse(visit)
+		s.rows.Backward()(visit)
 	}
 	return nil
 }
 
 // descendBelow visits the keys < end in descending order.
 func (s snapshot) descendBelow(end string, visit func(string, []byte) bool) {
-	s.rows.Descend(end, func(key string, value []byte) bool {
+	s.rows.Descend(end)(func(key string, value []byte) bool {
 		return key == end || visit(key, value)
 	})
 }

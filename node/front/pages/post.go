@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/clipperhouse/uax29/v2/graphemes"
+	"github.com/clipperhouse/uax29/v3/graphemes"
 
 	"grapevine/services/social"
 )
