@@ -31,7 +31,12 @@ func (k *Key) private() ed25519.PrivateKey {
 
 // PublicKey returns the credential's public key in COSE.
 func (k *Key) PublicKey() []byte {
-	key, _ := cbor.Marshal(map[int]any{1: 1, 3: -8, -1: 6, -2: k.private().Public()})
+	key, _ := cbor.Marshal(struct { // not in canonical order, as some authenticators write it
+		X         []byte `cbor:"-2,keyasint"`
+		Curve     int    `cbor:"-1,keyasint"`
+		Type      int    `cbor:"1,keyasint"`
+		Algorithm int    `cbor:"3,keyasint"`
+	}{k.private().Public().(ed25519.PublicKey), 6, 1, -8})
 	return key
 }
 

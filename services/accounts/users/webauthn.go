@@ -27,6 +27,9 @@ type ceremony struct {
 	Adds             bool
 }
 
+// anyKeyOrder accepts the authenticators and password managers that do not sort the keys of their CBOR maps.
+var anyKeyOrder = protocol.WithResponsePolicy(protocol.ResponsePolicy{AllowNonCanonicalKeyOrder: true})
+
 // relyingParty returns the WebAuthn server for the public URL. Without one, or on localhost, it accepts a page at any local origin.
 func (s *Service) relyingParty(origin string) (*webauthn.WebAuthn, error) {
 	site, err := url.Parse(strings.ToLower(cmp.Or(s.publicURL, "http://localhost")))
@@ -39,7 +42,8 @@ func (s *Service) relyingParty(origin string) (*webauthn.WebAuthn, error) {
 	host, _ := idna.ToASCII(site.Hostname())
 	party, err := webauthn.New(&webauthn.Config{RPID: host, RPDisplayName: host, RPOrigins: []string{site.Scheme + "://" + strings.Replace(site.Host, site.Hostname(), host, 1)}})
 	if err != nil {
-		return nil, social.Errorf(social.Conflict, "passkeys need a domain name; ask the operator to put one in --public-url")
+		return nil, social.Errorf(social.Conflict,
+			"passkeys need a domain name and HTTPS; ask the operator to put them in --public-url")
 	}
 	return party, nil
 }
@@ -53,7 +57,7 @@ func (s *Service) challenge(c ceremony) []byte {
 type keyHolder struct {
 	social.User
 	handle []byte
-	keys   webauthn.Credentials
+	keys   []webauthn.Credential
 }
 
 func (h keyHolder) WebAuthnID() []byte                         { return h.handle }
@@ -88,8 +92,7 @@ func (s *Service) PasskeyOptions(ctx context.Context, who social.Identity, ref, 
 	if err != nil {
 		return none, err
 	}
-	holder := holderOf(a, keys...)
-	options, _, err := party.BeginRegistration(holder, webauthn.WithExclusions(holder.keys.CredentialDescriptors()),
+	options, _, err := party.BeginRegistration(holderOf(a, keys...),
 		webauthn.WithAuthenticatorSelection(protocol.AuthenticatorSelection{ResidentKey: protocol.ResidentKeyRequirementPreferred, UserVerification: protocol.VerificationPreferred}))
 	if err != nil {
 		return none, err
@@ -103,7 +106,7 @@ const maxPasskeyBytes = 8 << 10
 
 // register checks the answer to PasskeyOptions. It returns the mutation that adds the passkey, and the challenge.
 func (s *Service) register(a account, n social.NewPasskey) (put store.Mutation, challenge string, _ error) {
-	answer, err := protocol.ParseCredentialCreationResponseBytes(schema.Document(n.Credential))
+	answer, err := protocol.ParseCredentialCreationResponseBytes(schema.Document(n.Credential), anyKeyOrder)
 	if err != nil {
 		return put, "", social.InvalidField("credential", "must be the result of navigator.credentials.create, in JSON")
 	}
@@ -182,7 +185,7 @@ var errPasskey = &social.Error{
 
 // PasskeyTicket checks the answer to a PasskeyChallenge.
 func (s *Service) PasskeyTicket(ctx context.Context, r social.WebAuthnResponse) (none social.Ticket, _ error) {
-	answer, err := protocol.ParseCredentialRequestResponseBytes(schema.Document(r.Credential))
+	answer, err := protocol.ParseCredentialRequestResponseBytes(schema.Document(r.Credential), anyKeyOrder)
 	if err != nil {
 		return none, social.InvalidField("credential", "must be the result of navigator.credentials.get, in JSON")
 	}
