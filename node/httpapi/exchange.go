@@ -113,8 +113,8 @@ func (x *exchange) checkBody() error {
 	if body == nil {
 		return nil
 	}
-	if !isText(body) {
-		return gateway.NewError(gateway.BadRequest, badField(body), "is not valid UTF-8, or contains an unpaired surrogate")
+	if field, found := invalidText(body); found {
+		return gateway.NewError(gateway.BadRequest, field, "is not valid UTF-8, or contains an unpaired surrogate")
 	}
 	switch kind, _, _ := mime.ParseMediaType(x.r.Header.Get("Content-Type")); kind {
 	case "application/json", // in any spelling

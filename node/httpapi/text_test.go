@@ -34,9 +34,29 @@ func TestUnpairedSurrogateIsRejectedNotReplaced(t *testing.T) {
 			t.Errorf("%s: status %d, want %d; %s", text, rec.Code, want, rec.Body)
 		}
 	}
-	rec := send(a, "POST", "/v1/posts", `{"visibility":"public","text":"a\ud800"}`, asAlice...)
-	if p := problemOf(t, rec); p.Field != "text" {
-		t.Errorf("the field at fault is %q, want text", p.Field)
+}
+
+func TestInvalidTextIsReportedWithItsField(t *testing.T) {
+	t.Parallel()
+	a, _ := newAPI(t, nil)
+	for body, field := range map[string]string{
+		`{"visibility":"public","text":"a\ud800"}`:    "text",
+		"{\"text\":\"caf\xe9\"}":                      "text",
+		`{"text":"a","text":"\ud800"}`:                "text",
+		` {"text":"a","poll":{"options":["\udc00"]}}`: "poll",
+		`{"text":"a","data":{"\ud800":1}}`:            "data",
+		`{"a/b~":"\ud800"}`:                           "a/b~",
+		`{"text":"a","\ud800":1}`:                     "",
+		`["\ud800"]`:                                  "",
+		"\xff\xfe{\x00}\x00":                          "", // UTF-16
+	} {
+		rec := send(a, "POST", "/v1/posts", body, asAlice...)
+		if p := problemOf(t, rec); rec.Code != 400 || p.Field != field || !strings.Contains(p.Detail, "UTF-8") {
+			t.Errorf("%q: status %d, want 400 for the text of %q; %s", body, rec.Code, field, rec.Body)
+		}
+	}
+	if rec := send(a, "POST", "/v1/posts", `{"text":`, asAlice...); strings.Contains(rec.Body.String(), "UTF-8") {
+		t.Errorf("a syntax error is reported as %s", rec.Body)
 	}
 }
 
