@@ -15,7 +15,9 @@ import (
 // log. Tests in the package itself may also import its own layer; tests in package x_test may
 // import any layer, and a directory that has only those is not listed.
 var layers = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "store/fault", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/content/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest", "testnet/pgtest"},
+	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "store/fault", "services/social", "services/platform/text",
+		"services/platform/ratelimit", "services/platform/secrets", "node/atomicfile", "testnet/testenv",
+		"testnet/acmetest", "testnet/pgtest"},
 	1: {"testnet/signintest", "store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/content/media/pictures", "services/content/media/recordings", "services/content/media/rendition", "node/transfer/tables", "node/locales", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
 	2: {
 		"store/badgerdb", "store/memdb", "store/ring", "store/index", "store/rowcache", "store/watermark",

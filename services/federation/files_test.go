@@ -12,12 +12,12 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/services/content/media/h264"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
@@ -36,13 +36,9 @@ func TestFilesAreShownOrCanBeOpenedAtTheirSource(t *testing.T) {
 	)
 }
 
-// silentVideo returns an MP4 without sound, as Mastodon makes of a GIF.
-func silentVideo(delay time.Duration) []byte {
-	video := h264.NewEncoder(32, 16)
-	for range 5 {
-		video.Add(image.NewRGBA(image.Rect(0, 0, 32, 16)), delay)
-	}
-	return video.MP4()
+// silentVideo returns an MP4 of 32 × 16 without sound, as Mastodon makes of a GIF. frameRate is 10 or 250.
+func silentVideo(frameRate int) []byte {
+	return mustValue(os.ReadFile(fmt.Sprintf("../content/media/testdata/silent-%d.mp4", frameRate)))
 }
 
 func animatedGIF(width, height int) []byte {
@@ -92,7 +88,7 @@ func (w *inboundWorld) uploaded(file []byte) (id, uri string) {
 }
 
 func (w *inboundWorld) remoteFilesComeOutAsUploadsDo() {
-	far, video := w.known("far"), silentVideo(time.Second/10)
+	far, video := w.known("far"), silentVideo(10)
 	for _, c := range []struct {
 		want, name string
 		file       []byte
@@ -101,7 +97,7 @@ func (w *inboundWorld) remoteFilesComeOutAsUploadsDo() {
 		{"gifv", "a.mp4", video, []any{"mediaType", "video/mp4", "width", 32, "height", 16}},
 		{"gifv", "a.mp4", video, []any{"mediaType", "image/jpeg", "width", 1, "height", 1}},
 		{"gifv", "a", video, nil},
-		{"gifv", "a.gif", animatedGIF(20, 10), []any{"mediaType", "image/gif", "width", 20, "height", 10}},
+		{"image", "a.gif", animatedGIF(20, 10), []any{"mediaType", "image/gif", "width", 20, "height", 10}},
 		{"image", "a.png", noisyPicture(8), []any{"mediaType", "image/png"}},
 		{"image", "a.png", noisyPicture(8), []any{"mediaType", "application/octet-stream"}},
 		{"image", "a", noisyPicture(8), []any{"mediaType", "audio/mpeg"}},
@@ -121,7 +117,7 @@ func (w *inboundWorld) remoteFilesComeOutAsUploadsDo() {
 }
 
 func (w *inboundWorld) lateFindingsCorrectThePost() {
-	far, video := w.known("far"), silentVideo(time.Second/10)
+	far, video := w.known("far"), silentVideo(10)
 	slow := attached(far, "slow.mp4", nil)
 	far.Handle(slow["url"].(string), func(rw http.ResponseWriter, _ *http.Request) {
 		time.Sleep(5 * time.Second)
@@ -150,7 +146,7 @@ func (w *inboundWorld) filesThatCannotBeShownHaveALink() {
 	far := w.known("far")
 	bitmap, huge := attached(far, "a.bmp", append([]byte("BM"), make([]byte, 60)...), "mediaType", "image/bmp"), attached(far, "a.mp4", nil, "mediaType", "video/mp4")
 	w.fedi.streams.Store(huge["url"], func(context.Context) io.Reader {
-		return io.MultiReader(bytes.NewReader(silentVideo(time.Second)), io.LimitReader(rand.NewChaCha8([32]byte{}), 120e6))
+		return io.MultiReader(bytes.NewReader(silentVideo(10)), io.LimitReader(rand.NewChaCha8([32]byte{}), 120e6))
 	})
 	p := w.create(far, inboundWith(far.Note("look"), "attachment", []inboundDoc{bitmap, huge}))
 	page := string(w.load(inboundBase + "/@" + far.Address + "/" + p.ID))
@@ -212,7 +208,7 @@ func (w *inboundWorld) whatIsSentFitsMastodon() {
 		{photo.Bytes(), "image/jpeg 3809 2177 true", false},
 		{noisyPicture(2050), "image/jpeg 2050 2050 true", false},
 		{animatedGIF(1000, 1000), "image/jpeg 1000 1000 true", true},
-		{silentVideo(4 * time.Millisecond), "none", true},
+		{silentVideo(250), "none", true},
 	} {
 		id, uri := w.uploaded(c.file)
 		note, got := sent(uri), "none"
@@ -224,7 +220,7 @@ func (w *inboundWorld) whatIsSentFitsMastodon() {
 	}
 
 	// Earlier builds did not measure the frame rate.
-	id, uri := w.uploaded(silentVideo(4 * time.Millisecond))
+	id, uri := w.uploaded(silentVideo(250))
 	mustValue(w.Nodes[0].Store().Write(w.ctx, store.Write{Mutations: []store.Mutation{schema.Set(schema.Post(id), schema.Text(schema.FieldMediaDetails, "{}"))}}))
 	w.rest()
 	w.Equal("0 0", w.view(id).Media[0].FrameRate, len(sent(uri).Attachments))

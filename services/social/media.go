@@ -18,7 +18,7 @@ type Media struct {
 	Focus      *Focus     `json:"focus,omitempty" doc:"The point to keep in view when the preview is cropped. The default is the centre."`
 	Thumbnail  *Thumbnail `json:"thumbnail,omitempty" doc:"The preview that the uploader chose, for video or audio."`
 	Silent     bool       `json:"silent,omitempty" doc:"Set for a video without an audio track."`
-	VideoURL   string     `json:"video_url,omitempty" doc:"For an animated GIF: the path of the same animation as an MP4 video. Absent if the GIF is very large."`
+	VideoURL   string     `json:"video_url,omitempty" doc:"For an animated GIF: the path of the same animation as an MP4 video. Absent if it is very large, or the node had no ffmpeg."`
 	FrameRate  float64    `json:"frame_rate,omitempty" doc:"Of a video: its average number of frames a second, if that is known."`
 	Processing bool       `json:"processing,omitempty" doc:"Of an upload: it is a video that is being converted to H.264. It can be posted already. Afterwards url serves the result, and the other members still describe the upload."`
 

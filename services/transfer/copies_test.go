@@ -212,6 +212,7 @@ func withNeighbour(t *testing.T, test func(*simcluster.Simulation, *fediverse.Se
 		s := simcluster.Layout{Nodes: 5}.Open(t, simcluster.LAN, nil)
 		s.Configure = func(cfg *config.Config, deps *node.Deps) {
 			cfg.PublicURL, deps.Servers = "https://tea.example", &network
+			cfg.FFmpeg = "testdata/ffmpeg" // for a GIF's video_url
 		}
 		s.Run(func() {
 			s.Succeeds(s.Operator().ChangeSettings(t.Context(), social.SettingsPatch{Federation: new(social.FederationOpen)}))

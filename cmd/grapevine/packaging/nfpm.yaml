@@ -11,7 +11,7 @@ description: |
   Accounts, follows, posts, timelines, notifications and search over an HTTP
   API, served by every node, without a master or a database server.
 recommends: [ca-certificates] # for webhooks and link previews
-suggests: [ffmpeg] # for the previews and conversions of videos
+suggests: [ffmpeg] # for the previews and conversions of videos and GIFs
 contents:
   - {src: "${BUILD}/grapevine", dst: /usr/bin/grapevine, expand: true}
   - {src: "${BUILD}/THIRD-PARTY-NOTICES.txt", dst: /usr/share/doc/grapevine/THIRD-PARTY-NOTICES.txt, expand: true}

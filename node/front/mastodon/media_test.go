@@ -2,6 +2,7 @@ package mastodon_test
 
 import (
 	"bytes"
+	"image/gif"
 	"mime/multipart"
 	"net/url"
 	"os"
@@ -38,9 +39,12 @@ func (a *app) sendForm(method, path string, parts ...string) reply {
 	return a.try(method, path, body.Bytes(), "Content-Type", form.FormDataContentType())
 }
 
-func TestAnimatedGIFsAndSilentVideosAreGifv(t *testing.T) {
+func TestAnimatedGIFIsGifvWithFFmpeg(t *testing.T) {
 	t.Parallel()
-	ada := signUp(t, "ada")
+	ffmpeg := testenv.Program(t, "ffmpeg")
+	c := startCluster(t, 1, func(cfg *config.Config, _ *node.Deps) { cfg.FFmpeg = ffmpeg })
+	t.Cleanup(c.close)
+	ada := c.signUp(t, "ada")
 	upload := func(file string) string { return ada.sendForm("POST", "/api/v2/media", "file", file).is(200).at("id") }
 	made := ada.post(statuses, object{"media_ids": []string{upload(movingGIF), upload(stillImage)}})
 	shown := ada.get(statuses+"/"+made.at("id")).has("media_attachments.*.type", "gifv image", "media_attachments.0.meta.original.size", "32x16")
@@ -53,6 +57,18 @@ func TestAnimatedGIFsAndSilentVideosAreGifv(t *testing.T) {
 	visitor(t).get(shown.at("media_attachments.0.preview_url"))
 	if m := must(ada.v1().Media(t.Context(), shown.at("media_attachments.0.id"))); m.Type != "image/gif" {
 		t.Errorf("/v1 shows %+v, want the GIF", m)
+	}
+}
+
+func TestWithoutFFmpegAGIFIsAnImageAndOnlyASilentVideoIsGifv(t *testing.T) {
+	t.Parallel()
+	ada := signUp(t, "ada")
+	upload := func(file string) string { return ada.sendForm("POST", "/api/v2/media", "file", file).is(200).at("id") }
+	made := ada.post(statuses, object{"media_ids": []string{upload(movingGIF)}})
+	shown := ada.get(statuses+"/"+made.at("id")).has("media_attachments.0.type", "image")
+	file := ada.get(shown.at("media_attachments.0.url")).body
+	if len(must(gif.DecodeAll(bytes.NewReader(file))).Image) < 2 {
+		t.Error("the GIF has lost its animation")
 	}
 	made = ada.post(statuses, object{"media_ids": []string{upload(silentVideo)}})
 	ada.get(statuses+"/"+made.at("id")).has("media_attachments.0.type", "gifv")

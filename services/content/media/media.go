@@ -43,7 +43,7 @@ type Config struct {
 	Purges *Purges
 	// Converter is the command for HEIC and AVIF: see pictures.New.
 	Converter []string
-	// FFmpeg is the path of ffmpeg. Without it, videos get no preview, and are not converted.
+	// FFmpeg is the path of ffmpeg. Without it, videos get no preview, and neither they nor GIFs are converted.
 	FFmpeg string
 	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error

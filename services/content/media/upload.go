@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/gabriel-vasile/mimetype"
 
@@ -33,8 +34,8 @@ var playableTypes = map[string]string{
 const headBytes = 3072
 
 // Upload stores the content of r for use in one of the user's posts. An image is rotated upright,
-// stripped of metadata, and given a preview; an animated GIF also gets a video. Video and audio are
-// also stripped of metadata, and are measured.
+// stripped of metadata, and given a preview; with ffmpeg, an animated GIF also gets a video. Video and
+// audio are also stripped of metadata, and are measured.
 func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, description string) (social.Media, error) {
 	if who.Anonymous() {
 		return social.Media{}, social.Errorf(social.Unauthenticated, "log in to upload")
@@ -65,14 +66,12 @@ func (s *Service) process(ctx context.Context, m schema.Medium, r io.Reader, add
 	if err != nil {
 		return social.Media{}, err
 	}
-	waiting, cancel := context.WithTimeout(ctx, maxWait)
-	defer cancel()
-	animation, err := s.processor.Animate(waiting, p)
+	a, err := s.animate(ctx, p)
 	if err != nil {
 		return social.Media{}, timeoutAsOverload(err)
 	}
-	m.Duration = float64(animation.Duration.Milliseconds()) / 1000
-	return storePicture(ctx, m, p, animation.Video, add)
+	m.Duration = float64(a.duration.Round(time.Millisecond).Milliseconds()) / 1000
+	return storePicture(ctx, m, p, a.video, add)
 }
 
 // detectPicture is like detectType, for a file that must be an image.

@@ -1,5 +1,5 @@
 // Package pictures prepares uploaded images for display. It rotates them upright, removes metadata
-// (location, time, camera), and creates a preview, a BlurHash and, for an animated GIF, a video.
+// (location, time, camera), and creates a preview and a BlurHash.
 //
 // An image that would decode to too many pixels is rejected before memory is allocated, and
 // concurrent images share a fixed memory budget.
@@ -61,8 +61,8 @@ type Picture struct {
 	// Preview is nil if the image is small enough to be its own preview.
 	Preview     []byte
 	PreviewType string
-
-	frames int // of a GIF
+	// Frames is the number of frames of a GIF.
+	Frames int
 }
 
 // Processor prepares images. It is safe for concurrent use.
@@ -181,7 +181,7 @@ func prepare(kind string, file []byte, side int) (Picture, error) {
 	if c == nil {
 		return Picture{}, unreadable(io.ErrUnexpectedEOF)
 	}
-	p := Picture{Type: kind, Data: c.data, frames: c.frames}
+	p := Picture{Type: kind, Data: c.data, Frames: c.frames}
 	m = upright(m, c.orientation)
 	if side > 0 {
 		m = shrink(m, side)

@@ -23,6 +23,23 @@ func Convert(ctx context.Context, ffmpeg, from, to string, maxPixels int, maxByt
 		"-fs", strconv.FormatInt(maxBytes, 10), "-movflags", "+faststart", "-f", "mp4", "-y", "file:"+to).Run()
 }
 
+// animateTime is the timeout for converting a GIF.
+const animateTime = 20 * time.Second
+
+// Animate makes an MP4 file with H.264 of a GIF file, with the restrictions of Convert. Each frame keeps its delay.
+// Transparent parts become white, and an odd width or height grows by a pixel.
+func Animate(ctx context.Context, ffmpeg, from, to string, maxPixels int, maxBytes int64) error {
+	ctx, cancel := context.WithTimeout(ctx, animateTime)
+	defer cancel()
+	// The last frame loses its delay unless another follows it, so tpad repeats it, and setts makes that copy brief.
+	const filters = "tpad=stop_mode=clone:stop=1,scale=ceil(iw/2)*2:ceil(ih/2)*2:out_color_matrix=bt709,setsar=1"
+	return command(ctx, ffmpeg, "gif", from, maxPixels, "-xerror", "-map_metadata", "-1", "-vf", filters,
+		"-fps_mode", "passthrough", "-enc_time_base", "1/100", // a constant rate would multiply frames that pause
+		"-c:v", "libx264", "-preset", "veryfast", "-bf", "0", "-maxrate", "8M", "-bufsize", "16M",
+		"-pix_fmt", "yuv420p", "-colorspace", "bt709", "-bsf:v", "setts=duration=1",
+		"-fs", strconv.FormatInt(maxBytes, 10), "-movflags", "+faststart", "-f", "mp4", "-y", "file:"+to).Run()
+}
+
 // WasInterrupted reports whether ffmpeg has ended because of SIGTERM or SIGINT, which it gets along with a node that is stopped.
 func WasInterrupted(err error) bool {
 	exit, ok := errors.AsType[*exec.ExitError](err)
