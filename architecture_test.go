@@ -15,8 +15,17 @@ import (
 // log. Tests in the package itself may also import its own layer; tests in package x_test may
 // import any layer, and a directory that has only those is not listed.
 var layers = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "store/fault", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/content/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest", "testnet/pgtest"},
-	1: {"testnet/signintest", "store", "services/platform/sheet", "services/federation/activitypub", "store/badgerdb/internal/workaround", "services/content/media/pictures", "services/content/media/recordings", "services/content/media/rendition", "node/transfer/tables", "node/locales", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
+	0: {
+		"crdt", "crdt/hlc", "crdt/causal", "p2p", "store/fault", "services/social", "services/platform/text",
+		"services/platform/ratelimit", "services/platform/secrets", "node/atomicfile", "testnet/testenv",
+		"testnet/acmetest", "testnet/pgtest",
+	},
+	1: {
+		"testnet/signintest", "store", "services/platform/sheet", "services/federation/activitypub",
+		"store/badgerdb/internal/workaround", "services/content/media/pictures", "services/content/media/recordings",
+		"services/content/media/rendition", "node/transfer/tables", "node/locales",
+		"p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest",
+	},
 	2: {
 		"store/badgerdb", "store/memdb", "store/ring", "store/index", "store/rowcache", "store/watermark",
 		"store/memo", "store/transact", "store/storetest", "store/archive", "store/replica/internal/wire",
@@ -96,7 +105,7 @@ var boundaries = []boundary{
 		"memberlist stays behind p2p.Members, or liveness could not be simulated"},
 	{"github.com/dgraph-io/...", []string{"store/badgerdb", "store/badgerdb/internal/workaround", "testnet/internal/bench"}, false,
 		"Badger stays behind store.Engine; the benchmark measures it bare as its baseline"},
-	{"github.com/tidwall/btree", []string{"store/memdb", "store/badgerdb"}, false,
+	{"github.com/tidwall/btree/v2", []string{"store/memdb", "store/badgerdb"}, false,
 		"an ordered map outside an engine would duplicate stored data"},
 	{"github.com/blevesearch/...", []string{"testnet/comparisons"}, false,
 		"a test compares with bleve's ranking; the ranking itself is ours, so that it is the same on all nodes"},
