@@ -34,7 +34,8 @@ func otherBuild(t *testing.T) http.Handler {
 	}
 	style := serve(t, sheet).Body.String() + ":root{--build:other}"
 	digest, page := sha256.Sum256([]byte(style)), serve(t, "/").Body.String()
-	pairs = append(pairs, regexp.MustCompile(`css\?\w+`).FindString(page), fmt.Sprintf("css?%x", digest[:6]), "version:`", "version:`other")
+	pairs = append(pairs, regexp.MustCompile(`css\?\w+`).FindString(page), fmt.Sprintf("css?%x", digest[:6]))
+	pairs = append(pairs, "version:`", "version:`other")
 	rename := strings.NewReplacer(pairs...).Replace
 	integrity := func(content string) string {
 		sum := sha256.Sum256([]byte(content))
