@@ -15,7 +15,6 @@ require (
 	github.com/KimMachineGun/automemlimit v1.0.2 // sets Go's memory limit from the container or systemd service
 	github.com/RoaringBitmap/roaring/v2 v2.37.0 // the documents that were removed from a file of the search index
 	github.com/alecthomas/kong v1.17.0 // command-line parsing, help and environment variables
-	github.com/altcha-org/altcha-lib-go v1.0.0 // the proof of work for sign-ups
 	github.com/anishathalye/porcupine v1.3.1 // tests: checks histories of transactions for linearizability
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.10 // the S3 types in versitygw's interfaces
 	github.com/bbrks/go-blurhash v1.2.0 // placeholders shown while an image loads

@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"net/http"
@@ -9,8 +10,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/altcha-org/altcha-lib-go"
 
 	"grapevine/node/client"
 	"grapevine/services/moderation/policy"
@@ -127,6 +126,18 @@ func TestListsAreImportedAsPeopleSaveThem(t *testing.T) {
 	})
 }
 
+// solve returns the proof for a challenge, as the API's reference describes it.
+func solve(c social.Challenge) string {
+	var n int64
+	for n < c.MaxNumber && fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, c.Salt, n))) != c.Challenge {
+		n++
+	}
+	return base64.StdEncoding.EncodeToString(schema.Document(struct {
+		social.Challenge
+		Number int64 `json:"number"`
+	}{c, n}))
+}
+
 func TestSigningUpCanRequireAnAddressAndAProofOfWork(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		ctx, visitor := w.T.Context(), w.As(simcluster.Visitor, 0)
@@ -143,10 +154,6 @@ func TestSigningUpCanRequireAnAddressAndAProofOfWork(t *testing.T) {
 
 		configure(w, social.SettingsPatch{RequireEmail: new(false), ProofOfWork: new(true)})
 		c := testenv.Must(w.As(simcluster.Visitor, 1).SignUpChallenge(ctx, "cyd"))
-		solve := func(c social.Challenge) string {
-			found := testenv.Must(altcha.SolveChallenge(c.Challenge, c.Salt, altcha.SHA256, int(c.MaxNumber), 0, nil))
-			return base64.StdEncoding.EncodeToString(schema.Document(altcha.Payload{Algorithm: c.Algorithm, Challenge: c.Challenge, Number: int64(found.Number), Salt: c.Salt, Signature: c.Signature}))
-		}
 		try := func(name, proof string) (client.SignedUp, error) {
 			return w.As(simcluster.Visitor, 0).SignUp(ctx, client.SignUp{Username: name, Password: simcluster.Password, Proof: proof})
 		}
