@@ -23,10 +23,11 @@ export class Refusal extends Error {
 }
 
 /** Returns the body of a response, or throws a Refusal. */
-export async function must<T>(call: Promise<{ data?: T; error?: Schemas['Problem']; response: Response }>): Promise<T> {
+export async function must<T>(call: Promise<{ data?: T; error?: unknown; response: Response }>): Promise<T> {
   const { data, error, response } = await call;
   if (response.ok) return data as T;
-  throw error?.code ? new Refusal(error) : new Error(`the response has the status ${response.status}`);
+  const problem = error as Schemas['Problem'] | undefined; // that of a proxy has no code
+  throw problem?.code ? new Refusal(problem) : new Error(`the response has the status ${response.status}`);
 }
 
 export class Cluster {
