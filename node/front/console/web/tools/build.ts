@@ -3,9 +3,9 @@
 import { basename, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
-import { catalogs } from './catalogs';
-import { emoji, emojiLanguageOf } from './emoji';
-import { serviceWorker } from './worker';
+import { catalogs } from './catalogs.ts';
+import { emoji, emojiLanguageOf } from './emoji.ts';
+import { serviceWorker } from './worker.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const outDir = process.argv[2] ?? `${root}../bundle`;

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { po } from 'gettext-parser';
 import type { Plugin } from 'vite';
-import { messageKey } from '../src/core/message-key';
+import { messageKey } from '../src/core/message-key.ts';
 
 export const localesDir = fileURLToPath(new URL('../../../../locales/', import.meta.url));
 

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { Plugin } from 'vite';
-import { localesDir } from './catalogs';
+import { localesDir } from './catalogs.ts';
 
 interface Source {
   emoji: string;

@@ -5,8 +5,8 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type GetTextTranslation, po } from 'gettext-parser';
-import ts from 'typescript';
-import { localesDir } from './catalogs';
+import { type ESTree, parseSync, Visitor } from 'vite';
+import { localesDir } from './catalogs.ts';
 
 const sourceDir = fileURLToPath(new URL('../src/', import.meta.url));
 
@@ -23,49 +23,86 @@ const shown = /^(title|label|alt|placeholder|help|verb|nothing|aria-label|aria-d
 const found = new Map<string, { entry: GetTextTranslation; files: Set<string> }>();
 const problems: string[] = [];
 
-function isText(node: ts.Node | undefined): boolean {
-  if (!node) return false;
-  if (ts.isJsxExpression(node) || ts.isParenthesizedExpression(node)) return isText(node.expression);
-  if (ts.isConditionalExpression(node)) return isText(node.whenTrue) || isText(node.whenFalse);
-  if (ts.isBinaryExpression(node)) return /^(&&|\|\||\?\?|\+)$/.test(node.operatorToken.getText()) && isText(node.right);
-  if (ts.isTemplateExpression(node)) return [node.head, ...node.templateSpans.map((s) => s.literal)].some((s) => /\p{L}{2}/u.test(s.text));
-  return (ts.isStringLiteralLike(node) || ts.isJsxText(node)) && /\p{L}{2}/u.test(node.text);
+/** Returns the value of a string literal, or of a template without expressions. */
+function literalOf(node: ESTree.Node | null | undefined) {
+  if (node?.type === 'TemplateLiteral' && node.expressions.length === 0) return node.quasis[0]?.value.cooked ?? undefined;
+  return node?.type === 'Literal' && typeof node.value === 'string' ? node.value : undefined;
 }
 
-/** Reports whether a node puts text of its own before readers. Code, keys and elements with translate={false} are exempt. */
-function isUntranslated(node: ts.Node): boolean {
-  const isExempt = (tag: ts.Node) => /^<(code|kbd)\b|translate=\{false\}/.test(tag.getText());
-  if (ts.isJsxElement(node)) return !isExempt(node.openingElement) && node.children.some(isText);
-  if (ts.isJsxFragment(node)) return node.children.some(isText);
-  if (ts.isJsxAttribute(node)) return shown.test(node.name.getText()) && isText(node.initializer) && !isExempt(node.parent);
-  if (ts.isPropertyAssignment(node)) return shown.test(node.name.getText()) && isText(node.initializer);
-  return ts.isCallExpression(node) && shown.test(node.expression.getText()) && isText(node.arguments[0]);
+const hasWord = (text?: string | null) => /\p{L}{2}/u.test(text ?? '');
+
+function isText(node: ESTree.Node | null | undefined): boolean {
+  switch (node?.type) {
+    case 'JSXExpressionContainer':
+    case 'ParenthesizedExpression':
+      return isText(node.expression);
+    case 'ConditionalExpression':
+      return isText(node.consequent) || isText(node.alternate);
+    case 'LogicalExpression':
+      return isText(node.right);
+    case 'BinaryExpression':
+      return node.operator === '+' && isText(node.right);
+    case 'TemplateLiteral':
+      return node.quasis.some(({ value }) => hasWord(value.cooked));
+    case 'JSXText':
+      return hasWord(node.value);
+    default:
+      return hasWord(literalOf(node));
+  }
 }
 
 function extract(file: string) {
-  const source = ts.createSourceFile(file, readFileSync(join(sourceDir, file), 'utf8'), ts.ScriptTarget.Latest, true);
-  const complain = (node: ts.Node, why: string) =>
-    problems.push(`src/${file}:${source.getLineAndCharacterOfPosition(node.getStart()).line + 1}: ${why}`);
-  const visit = (node: ts.Node) => {
-    if (isUntranslated(node)) complain(node, 'this text is not translated; pass it to t');
-    const members = ts.isCallExpression(node) && calls[node.expression.getText()];
-    if (Array.isArray(members) && ts.isCallExpression(node)) {
-      if (!ts.findAncestor(node, ts.isFunctionLike)) complain(node, 'the catalogue is not loaded yet; translate inside a function');
-      const entry: GetTextTranslation = { msgid: '', msgstr: [''] };
-      members.forEach((member, i) => {
-        const argument = node.arguments[i];
-        if (member && argument && ts.isStringLiteralLike(argument)) Object.assign(entry, { [member]: argument.text });
-        else if (member) complain(node, 'a message must be a string literal; use {placeholders}');
-      });
-      const key = `${entry.msgctxt ?? ''}\x04${entry.msgid}`;
-      const known = found.get(key) ?? { entry, files: new Set() };
-      if (known.entry.msgid_plural !== entry.msgid_plural) complain(node, 'this message has another plural form elsewhere');
-      found.set(key, known);
-      known.files.add(`src/${file}`);
+  const source = readFileSync(join(sourceDir, file), 'utf8');
+  const textOf = (node: ESTree.Node) => source.slice(node.start, node.end);
+  const complain = ({ start }: { start: number }, why: string) =>
+    problems.push(`src/${file}:${source.slice(0, start).split('\n').length}: ${why}`);
+  const untranslated = (node: ESTree.Node) => complain(node, 'this text is not translated; pass it to t');
+
+  /** Code, keys and elements with translate={false} are exempt. */
+  function checkElement(node: ESTree.JSXElement) {
+    const tag = textOf(node.openingElement);
+    if (tag.includes('translate={false}')) return;
+    if (!/^<(code|kbd)\b/.test(tag) && node.children.some(isText)) untranslated(node);
+    for (const one of node.openingElement.attributes) {
+      if (one.type === 'JSXAttribute' && shown.test(textOf(one.name)) && isText(one.value)) untranslated(one);
     }
-    node.forEachChild(visit);
-  };
-  visit(source);
+  }
+
+  let depth = 0; // of functions
+  function collect(node: ESTree.CallExpression) {
+    const name = textOf(node.callee);
+    if (shown.test(name) && isText(node.arguments[0])) untranslated(node);
+    const members = calls[name];
+    if (!Array.isArray(members)) return;
+    if (depth === 0) complain(node, 'the catalogue is not loaded yet; translate inside a function');
+    const entry: GetTextTranslation = { msgid: '', msgstr: [''] };
+    members.forEach((member, i) => {
+      const text = literalOf(node.arguments[i]);
+      if (member && text !== undefined) Object.assign(entry, { [member]: text });
+      else if (member) complain(node, 'a message must be a string literal; use {placeholders}');
+    });
+    const key = `${entry.msgctxt ?? ''}\x04${entry.msgid}`;
+    const known = found.get(key) ?? { entry, files: new Set() };
+    if (known.entry.msgid_plural !== entry.msgid_plural) complain(node, 'this message has another plural form elsewhere');
+    found.set(key, known);
+    known.files.add(`src/${file}`);
+  }
+
+  const { program, errors } = parseSync(file, source);
+  for (const { labels, message } of errors) complain(labels[0] ?? program, message);
+  const [enter, leave] = [() => depth++, () => depth--];
+  new Visitor({
+    ArrowFunctionExpression: enter,
+    'ArrowFunctionExpression:exit': leave,
+    FunctionDeclaration: enter,
+    'FunctionDeclaration:exit': leave,
+    FunctionExpression: enter,
+    'FunctionExpression:exit': leave,
+    CallExpression: collect,
+    JSXElement: checkElement,
+    JSXFragment: (node) => node.children.some(isText) && untranslated(node),
+    Property: (node) => shown.test(textOf(node.key)) && isText(node.value) && untranslated(node),
+  }).visit(program);
 }
 
 /** Rewrites a catalogue to have exactly the messages that were found. It keeps translations and translators' comments. */

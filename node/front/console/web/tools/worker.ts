@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build, type Plugin } from 'vite';
-import type { Bundle } from '../src/offline/worker/bundle';
+import type { Bundle } from '../src/offline/worker/bundle.ts';
 
 const base = '/console/';
 const sheet = 'console.css';

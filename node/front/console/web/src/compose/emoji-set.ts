@@ -45,16 +45,16 @@ const indexed = (names: string[], keywords: string) => ({
   words: wordsOf(`${names.join(' ')} ${keywords}`),
 });
 
-/** One emoji from each recent version of Unicode's list, the newest first. */
-const samples = [
-  [17, '\u{1faea}'],
-  [16, '\u{1fae9}'],
-  [15, '\u{1fae8}'],
-  [14, '\u{1fae0}'],
-] as const;
+/** The version of Unicode's list that is offered on every device. */
+const oldestVersion = 13.1;
 
 /** Returns the newest version that this device has a font for. It would show later emoji as boxes, which have no colour. */
-function supportedVersion() {
+function supportedVersion(rows: Awaited<ReturnType<typeof english>>) {
+  const samples = new Map<number, string>();
+  for (const [id, , , , , version] of rows) {
+    // A sequence that the font lacks is drawn as its parts, in colour.
+    if (version > oldestVersion && [...id].length === 1 && !samples.has(version)) samples.set(version, id);
+  }
   const pen = document.createElement('canvas').getContext('2d', { willReadFrequently: true });
   function isColoured(sample: string) {
     if (!pen) return false;
@@ -63,13 +63,13 @@ function supportedVersion() {
     pen.fillText(sample, 0, 16);
     return pen.getImageData(0, 0, 20, 20).data.some((value, i) => i % 4 === 0 && value > 100);
   }
-  return samples.find(([, sample]) => isColoured(sample))?.[0] ?? 13.1;
+  return Math.max(oldestVersion, ...[...samples].filter(([, sample]) => isColoured(sample)).map(([version]) => version));
 }
 
 async function loadUnicode(): Promise<Choice[]> {
   const [rows, localRows] = await Promise.all([english(), translated[language]?.().catch(ignore)]); // English will do
   const local = new Map(localRows?.map(([id, name, keywords]) => [id, { name, keywords }]));
-  const newest = supportedVersion();
+  const newest = supportedVersion(rows);
   return rows.flatMap(([id, englishName, englishKeywords, shortcodes, group, version, ...tones]) => {
     const { name = englishName, keywords = '' } = local.get(id) ?? {};
     const index = indexed([name, englishName, ...shortcodes.split(' ')], `${keywords} ${englishKeywords}`);

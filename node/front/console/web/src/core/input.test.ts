@@ -1,6 +1,6 @@
 import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { directionOf, meaningOf, shortcutOf, toASCII } from './input';
+import { directionOf, meaningOf, shortcutOf, toASCII } from './input.ts';
 
 test('mentions, links and shortcodes do not decide the direction', () => {
   for (const text of ['@ada مرحبا', '@ada@far.example @bob שלום', 'https://far.example :tea: سلام']) equal(directionOf(text, false), 'rtl');

@@ -1,7 +1,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { arrange, type Known, type Linked, shownOf, type Thread } from './threads';
+import { arrange, type Known, type Linked, shownOf, type Thread } from './threads.ts';
 
 /** "b>a" is the post b, which replies to a, and "b^a" reposts a. A final "!" gives it another author. */
 const parse = (posts: string): Linked[] =>
