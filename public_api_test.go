@@ -8,10 +8,8 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
-	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -175,16 +173,7 @@ type loader struct {
 }
 
 func newLoader(tree fs.FS) loader {
-	return loader{tree, map[string]*types.Package{}, importer.ForCompiler(token.NewFileSet(), "gc", openCompiled)}
-}
-
-// openCompiled opens a compiled package. The default importer cannot find one in a build with -trimpath.
-func openCompiled(path string) (io.ReadCloser, error) {
-	file, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", path).Output()
-	if err != nil {
-		return nil, err
-	}
-	return os.Open(strings.TrimSpace(string(file)))
+	return loader{tree, map[string]*types.Package{}, importer.ForCompiler(token.NewFileSet(), "gc", testenv.OpenCompiled)}
 }
 
 func (l loader) load(t *testing.T, dir string) *types.Package {

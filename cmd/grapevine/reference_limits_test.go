@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/testnet/testenv"
+
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 )
@@ -39,7 +41,8 @@ var limitName = regexp.MustCompile(`^(Max|Min)[A-Z]`)
 func writeLimits(t *testing.T, page *markdown) {
 	page.paragraph("These are fixed, and named as in the source. Others are [settings](settings.md). `/docs` on any node has the limits of each\n" +
 		"parameter. See also the limits on [wrong passwords](../sign-ups.md#login-rate-limits) and [other servers](../federation.md#limits).")
-	source := sourceImporter{token.NewFileSet(), importer.Default(), map[string]*types.Package{}, map[string][]*ast.File{}}
+	standard := importer.ForCompiler(token.NewFileSet(), "gc", testenv.OpenCompiled)
+	source := sourceImporter{token.NewFileSet(), standard, map[string]*types.Package{}, map[string][]*ast.File{}}
 	var section, intro string
 	for _, p := range limitPackages {
 		pkg, err := source.Import("grapevine/" + p[0])

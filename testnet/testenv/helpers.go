@@ -1,6 +1,10 @@
 package testenv
 
 import (
+	"io"
+	"os"
+	"os/exec"
+	"strings"
 	"testing"
 	"time"
 )
@@ -23,4 +27,13 @@ func Await(t *testing.T, what string, holds func() bool) {
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
+}
+
+// OpenCompiled opens a compiled package for go/importer, which cannot find one by itself in a build with -trimpath.
+func OpenCompiled(path string) (io.ReadCloser, error) {
+	file, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", path).Output()
+	if err != nil {
+		return nil, err
+	}
+	return os.Open(strings.TrimSpace(string(file)))
 }
