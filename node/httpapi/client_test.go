@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/http"
 	"reflect"
 	"slices"
 	"strings"
@@ -26,12 +27,28 @@ func serve(t *testing.T, change func(*Config)) (*client.Client, *fakeBackend) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := gateway.Server(a, a.Log)
+	s := gateway.Server(sealingCursors(a), a.Log)
 	go s.Serve(l)
 	t.Cleanup(func() { s.Shutdown(context.Background()) })
 	c := client.New("http://"+l.Addr().String(), client.WithToken(aliceToken))
 	t.Cleanup(c.Close)
 	return c, w
+}
+
+// sealingCursors seals the cursor of each request for its route, so that a test can send one cursor to all lists.
+func sealingCursors(a *api) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if query := r.URL.Query(); query.Has("cursor") {
+			_, pattern := a.mux.Handler(r)
+			route, id := strings.TrimPrefix(pattern, "GET "), ""
+			if at := slices.Index(strings.Split(route, "/"), "{id}"); at >= 0 {
+				id = strings.Split(r.URL.Path, "/")[at]
+			}
+			query.Set("cursor", cursorOf(route, id, query.Get("cursor")))
+			r.URL.RawQuery = query.Encode()
+		}
+		a.ServeHTTP(w, r)
+	})
 }
 
 func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {

@@ -82,7 +82,8 @@ func TestServiceErrorFieldReachesClient(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	w.onCall = func(context.Context) error { return social.InvalidField("cursor", "is not one of ours") }
-	if p := problemOf(t, send(a, "GET", "/v1/users?cursor=x", "")); p.Field != "cursor" || p.Detail != "is not one of ours" {
+	rec := send(a, "GET", "/v1/users?cursor="+cursorOf("/v1/users", "", "x"), "")
+	if p := problemOf(t, rec); p.Field != "cursor" || p.Detail != "is not one of ours" {
 		t.Errorf("problem %+v", p)
 	}
 }

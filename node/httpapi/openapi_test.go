@@ -428,8 +428,9 @@ func randomRequest(random *rand.Rand, op documented) *http.Request {
 	if strings.HasPrefix(segment, "%") && len(segment) < 3 || segment == "%zz" || segment == ".." || segment == "" || strings.ContainsAny(segment, "\"<") {
 		segment = "%25" // such a URL does not reach a handler
 	}
+	cursor := pick([]string{pick(junk), ""}) // any junk is refused before the operation runs
 	query := fmt.Sprintf("?limit=%s&cursor=%s&durability=%s&consistency=%s&digest=%s&key=%s",
-		pick(junk), pick(junk), pick([]string{"", "all", "4"}), pick([]string{"", "quorum", "x"}), pick(junk), pick(junk))
+		pick(junk), cursor, pick([]string{"", "all", "4"}), pick([]string{"", "quorum", "x"}), pick(junk), pick(junk))
 	r := httptest.NewRequest(op.Method, "/", strings.NewReader(pick(junkJSON)))
 	parsed := httptest.NewRequest(op.Method, target(op.path, segment), nil).URL
 	parsed.RawQuery = query[1:]

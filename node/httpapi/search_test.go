@@ -41,7 +41,7 @@ func TestSearchReadsFiltersFromURLAndReturnsPageByType(t *testing.T) {
 	since := time.Date(2026, 1, 2, 3, 4, 5, 678e6, time.UTC)
 	q := url.Values{
 		"q": {`"a b" -c`}, "author": {"@ada"}, "tag": {"x"}, "lang": {"en"}, "sort": {"newest"},
-		"since": {since.Format(time.RFC3339Nano)}, "limit": {"7"}, "cursor": {"here"},
+		"since": {since.Format(time.RFC3339Nano)}, "limit": {"7"}, "cursor": {cursorOf("/v1/search", "", "here")},
 	}
 	rec := send(a, "GET", "/v1/search?"+q.Encode(), "", asAlice...)
 	var posts client.FoundPostPage

@@ -110,7 +110,8 @@ func TestAStreamIsServedAsEvents(t *testing.T) {
 func TestAStreamIsServedByWebSocket(t *testing.T) {
 	t.Parallel()
 	s := serveStreams(t, nil)
-	conn, _, err := websocket.Dial(t.Context(), s.URL+"/v1/stream?channels=public&channels=channel:news&last_event_id=7&access_token="+aliceToken, nil)
+	query := "?channels=public&channels=channel:news&last_event_id=" + sealedFor(eventOf, "7")
+	conn, _, err := websocket.Dial(t.Context(), s.URL+"/v1/stream"+query+"&access_token="+aliceToken, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +212,7 @@ func TestOnlyStreamsAcceptTokenInQuery(t *testing.T) {
 		"/v1/stream?channels=home&access_token=" + aliceToken:                   http.StatusOK,
 		"/v1/stream?channels=public&access_token=wrong":                         http.StatusUnauthorized,
 		"/v1/timelines/home?access_token=" + aliceToken:                         http.StatusUnauthorized,
-		"/v1/stream?channels=public&last_event_id=bad":                          http.StatusBadRequest,
+		"/v1/stream?channels=public&last_event_id=" + sealedFor(eventOf, "bad"): http.StatusBadRequest,
 		"/v1/stream?channels=home&last_event_id=bad&access_token=" + aliceToken: http.StatusBadRequest,
 		"/v1/stream": http.StatusUnprocessableEntity,
 	} {

@@ -188,7 +188,8 @@ func TestInvalidPostInputIsReportedOnEveryRoute(t *testing.T) {
 			{http.StatusUnprocessableEntity, ada, "GET", "/v1/timelines/mentions?cursor=~x"},
 			{http.StatusUnprocessableEntity, ada, "GET", "/v1/timelines/home?since=2026-01-01T00:00:00Z&until=2025-01-01T00:00:00Z"},
 			{http.StatusOK, ada, "GET", "/v1/timelines/public?since=0001-01-02T00:00:00Z&until=9999-12-31T23:59:59Z"},
-			{http.StatusOK, nil, "GET", "/v1/users/@ada/posts?tag=x&replies=false&cursor=~" + id},
+			{http.StatusOK, nil, "GET", "/v1/users/@ada/posts?tag=x&replies=false"},
+			{http.StatusUnprocessableEntity, nil, "GET", "/v1/users/@ada/posts?cursor=~" + id},
 			{http.StatusUnauthorized, nil, "GET", "/v1/timelines/mentions"},
 		} {
 			if got := s.Do(0, c.who, c.method, c.path, nil, nil); got != c.want {
