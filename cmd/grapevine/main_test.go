@@ -287,30 +287,34 @@ func exits(ts *testscript.TestScript, _ bool, args []string) {
 // pattern: shows PATTERN COMMAND….
 func shows(ts *testscript.TestScript, _ bool, args []string) {
 	pattern := regexp.MustCompile(args[0])
-	deadline := time.Now().Add(waitTimeout)
+	began := time.Now()
 	for {
 		_ = ts.Exec(args[1], args[2:]...) // only the output matters
 		if pattern.MatchString(ts.ReadFile("stdout")) {
 			return
 		}
-		if time.Now().After(deadline) {
+		if time.Since(began) > waitTimeout {
 			ts.Fatalf("%v never showed %s", args[1:], args[0])
 		}
-		time.Sleep(50 * time.Millisecond) // between two attempts
+		pauseSince(began)
 	}
 }
 
+// pauseSince waits between two attempts of a command. Each costs a tenth of a second of CPU time, which the nodes
+// need, so the pauses grow with the wait.
+func pauseSince(began time.Time) { time.Sleep(min(50*time.Millisecond+time.Since(began)/4, time.Second)) }
+
 // until repeats a command until it succeeds or, with !, fails: [!] until COMMAND….
 func until(ts *testscript.TestScript, neg bool, args []string) {
-	deadline := time.Now().Add(waitTimeout)
+	began := time.Now()
 	for {
 		err := ts.Exec(args[0], args[1:]...)
 		if (err == nil) != neg {
 			return
 		}
-		if time.Now().After(deadline) {
+		if time.Since(began) > waitTimeout {
 			ts.Fatalf("%v never came to be", args)
 		}
-		time.Sleep(50 * time.Millisecond) // between two attempts
+		pauseSince(began)
 	}
 }

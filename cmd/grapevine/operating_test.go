@@ -95,7 +95,7 @@ func (s *manualHost) output(command string) string {
 // until repeats a command until it succeeds.
 func (s *manualHost) until(command string) {
 	s.t.Helper()
-	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) { // between two attempts
+	for began := time.Now(); ; pauseSince(began) {
 		out, err := s.try(command)
 		if err == nil {
 			return
