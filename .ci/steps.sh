@@ -6,6 +6,10 @@ export GOFLAGS="${GOFLAGS:-} '-toolexec=env GOGC=400'"
 # From empty caches, most of the time goes into compiling. Nothing here needs debug information, and
 # the linter runs vet.
 GOFLAGS+=' -gcflags=all=-dwarf=false -vet=off'
+# A clone in another directory finds its packages in the build cache too.
+GOFLAGS+=' -trimpath'
+
+summary=()
 
 # step NAME COMMAND... runs a command, and prints how long it took.
 step() {
@@ -17,10 +21,17 @@ step() {
 		exit 1
 	fi
 	echo "==> $name: ok, $((SECONDS - start)) s"
+	summary+=("$(printf '%5d s  %s' $((SECONDS - start)) "$name")")
 }
 
-# go_test ARGUMENT... is go test, except that an unexpected skip fails.
-go_test() { go run ./.ci/skips -- "$@"; }
+# conclude prints the times of all steps again.
+conclude() {
+	printf '%s\n' "${summary[@]}"
+	echo "==> all: ok, $SECONDS s"
+}
+
+# go_test ARGUMENT... is go test with the tag full, except that an unexpected skip fails.
+go_test() { go run ./.ci/skips -tags full "$@"; }
 
 # services_tested alone|on-nodes lists the packages of services by whether their tests start whole nodes.
 services_tested() {

@@ -63,7 +63,7 @@ func check(dir, platform string) error {
 	return errors.Join(found...)
 }
 
-// load type-checks the packages of a module with the build settings of .ci/release.
+// load type-checks the packages of a module with the build settings of .ci/release, and all its tests.
 func load(dir, platform string) ([]*packages.Package, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -73,7 +73,7 @@ func load(dir, platform string) ([]*packages.Package, error) {
 	ours, err := packages.Load(&packages.Config{
 		Mode: packages.LoadAllSyntax | packages.NeedModule, Dir: dir, Tests: true,
 		Env:        append(os.Environ(), "GOOS="+goos, "GOARCH="+goarch, "CGO_ENABLED=0"),
-		BuildFlags: []string{"-tags", "nodynamic"},
+		BuildFlags: []string{"-tags", "nodynamic,full"},
 		ParseFile: func(fset *token.FileSet, name string, src []byte) (*ast.File, error) {
 			if strings.HasPrefix(name, dir+string(filepath.Separator)) {
 				return parser.ParseFile(fset, name, src, parser.ParseComments)
