@@ -51,7 +51,9 @@ func ChromiumWith(t testing.TB, fonts Fonts) context.Context {
 		return startBrowser(t, path, fonts)
 	}
 	// Tests need frames and layout, but no pixels. Without memory for tiles, the browser rasterizes none.
-	return startBrowser(t, path, fonts, chromedp.Flag("force-gpu-mem-available-mb", "0"))
+	return startBrowser(t, path, fonts, chromedp.Flag("force-gpu-mem-available-mb", "0"),
+		// Messages between its processes would take a sixth of its CPU time.
+		chromedp.Flag("in-process-gpu", true), chromedp.Flag("enable-features", "NetworkServiceInProcess2"))
 }
 
 // FullChromium starts a browser that can also install apps and show notifications.
@@ -158,7 +160,7 @@ func (p *Tab) Until(expression string) {
 	p.T.Helper()
 	ctx, cancel := context.WithTimeout(p.Ctx, WaitTimeout)
 	defer cancel()
-	for {
+	for began := time.Now(); ; {
 		is, err := chromedp.Run(ctx, chromedp.Evaluate[bool](expression))
 		if is {
 			return
@@ -166,7 +168,9 @@ func (p *Tab) Until(expression string) {
 		if ctx.Err() != nil {
 			p.T.Fatalf("never came about: %s: %v; the page shows: %s", expression, err, p.Text())
 		}
-		_ = chromedp.Do(ctx, chromedp.Sleep(50*time.Millisecond)) // cancellation of ctx is handled above
+		// Some expressions make the page load its view again, which a busy machine should get time for.
+		pause := min(30*time.Millisecond+time.Since(began)/4, 500*time.Millisecond)
+		_ = chromedp.Do(ctx, chromedp.Sleep(pause)) // cancellation of ctx is handled above
 	}
 }
 

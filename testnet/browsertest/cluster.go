@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
@@ -17,6 +18,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/config"
+	"grapevine/node/front/console"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/services/accounts/users"
@@ -40,7 +42,12 @@ type Cluster struct {
 	Copies     int               // 0 means the default
 	Servers    fediverse.Network // other ActivityPub servers
 	Poster     delivery.Poster   // takes webhooks and push messages; nil sends them
+	hasWorker  bool
 }
+
+// WithWorker lets the app install its service worker, for the tests that it takes part in. In others it would store
+// all of the app's files for each tab, which takes a third of the browser's CPU time.
+func WithWorker(v *Cluster) { v.hasWorker = true }
 
 // NewCluster starts n nodes. Prepare runs first, and can write their history files.
 func NewCluster(t testing.TB, n int, prepare ...func(*Cluster)) *Cluster {
@@ -78,7 +85,13 @@ func (v *Cluster) start(id p2p.NodeID) {
 		v.T.Fatal(err)
 	}
 	n.Record()
-	server := httptest.NewServer(n.Handler())
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == console.WorkerPath && !v.hasWorker {
+			http.NotFound(w, r)
+			return
+		}
+		n.Handler().ServeHTTP(w, r)
+	}))
 	v.T.Cleanup(server.CloseClientConnections)
 	v.Nodes, v.ids, v.up = append(v.Nodes, n), append(v.ids, id), append(v.up, true)
 	v.URLs = append(v.URLs, server.URL)

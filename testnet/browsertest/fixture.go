@@ -23,10 +23,10 @@ type Fixture struct {
 // Cases are tests by what they specify.
 type Cases map[string]func(*testing.T, *Fixture)
 
-// RunCases runs tests side by side, with one browser and one cluster.
-func RunCases(t *testing.T, all Cases) {
+// RunCases runs tests side by side, with one browser and one cluster. Prepare is as for NewCluster.
+func RunCases(t *testing.T, all Cases, prepare ...func(*Cluster)) {
 	t.Helper()
-	s := &Fixture{Chromium(t), NewCluster(t, 2)}
+	s := &Fixture{Chromium(t), NewCluster(t, 2, prepare...)}
 	for name, test := range all {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -23,7 +23,7 @@ func TestStayingLoggedIn(t *testing.T) {
 		"logging out says who stays logged in, and can end every session":           logsOutOfAll,
 		"logging out of all holds offline, with a second tab":                       logsOutOfAllInTwoTabs,
 		"the accounts that have stayed can be logged out from the login page":       logsOutTheRest,
-	})
+	}, browsertest.WithWorker)
 }
 
 func addAccount(p *browsertest.Tab, a *browsertest.Account) {

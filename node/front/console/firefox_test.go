@@ -143,7 +143,7 @@ func (f *firefoxConn) do(method string, params map[string]any) json.RawMessage {
 
 func TestThePageWorksInFirefox(t *testing.T) {
 	t.Parallel()
-	v, f := browsertest.NewCluster(t, 1), firefox(t)
+	v, f := browsertest.NewCluster(t, 1, browsertest.WithWorker), firefox(t)
 	f.do("session.new", map[string]any{"capabilities": map[string]any{}})
 	f.do("session.subscribe", map[string]any{"events": []string{"log.entryAdded"}})
 	var tree struct{ Contexts []struct{ Context string } }

@@ -40,7 +40,8 @@ const logoIsSeen = `(logo => {
 
 func TestABlackLogoIsSeenInTheDarkThemeAtEveryWidthAndOffline(t *testing.T) {
 	t.Parallel()
-	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: browsertest.NewCluster(t, 1)}
+	cluster := browsertest.NewCluster(t, 1, browsertest.WithWorker)
+	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: cluster}
 	p, x := s.Behind(s.Admin(t, "designer"), "/moderation/appearance")
 	p.AwaitWorker()
 	p.Run(`document.documentElement.dataset.theme = 'dark'`)

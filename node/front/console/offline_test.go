@@ -30,7 +30,7 @@ func TestOffline(t *testing.T) {
 		"Home is readable offline, until the member logs out":         homeIsKept,
 		"the stored copy gives way to the server's":                   copyGivesWay,
 		"the app can be installed":                                    installable,
-	})
+	}, browsertest.WithWorker)
 }
 
 func plainPicture(t *testing.T) []byte {

@@ -28,7 +28,7 @@ func TestOutbox(t *testing.T) {
 		"posts wait for their own account":                                      waitsForItsAccount,
 		"it works without workers and locks, as on plain HTTP":                  withoutWorkers,
 		"a post is not sent after Discard, or under the next account":           stoppedInTime,
-	})
+	}, browsertest.WithWorker)
 }
 
 // queue writes a post that cannot be sent now.
@@ -254,7 +254,8 @@ func withoutWorkers(t *testing.T, s *browsertest.Fixture) {
 
 func TestAPostIsSentOnceIfItsNodeDiesAfterWriting(t *testing.T) {
 	t.Parallel()
-	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: browsertest.NewCluster(t, 3)}
+	cluster := browsertest.NewCluster(t, 3, browsertest.WithWorker)
+	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: cluster}
 	a := s.Join(t, "ada")
 	p, x := s.Behind(a, "/home")
 	var want []string

@@ -31,12 +31,12 @@ func TestPublicPages(t *testing.T) {
 		"a visitor follows from their own server without JavaScript":    followFromElsewhere,
 		"pictures, warnings and polls work in Arabic":                   publicPosts,
 		"a post that another site embeds fits its frame":                embeddedPosts,
-	})
+	}, browsertest.WithWorker)
 }
 
 // embeddedPosts has our own markup, and that which Mastodon gives out.
 func embeddedPosts(t *testing.T, s *browsertest.Fixture) {
-	s = &browsertest.Fixture{Browser: s.Browser, Cluster: browsertest.NewCluster(t, 1)}
+	s = &browsertest.Fixture{Browser: s.Browser, Cluster: browsertest.NewCluster(t, 1, browsertest.WithWorker)}
 	url := s.Cluster.URLs[0]
 	post := url + "/@ada/" + s.Admin(t, "ada").Post("Green tea")
 	reply := testenv.Must(http.Get(url + "/api/oembed?url=" + post))
@@ -57,7 +57,7 @@ func embeddedPosts(t *testing.T, s *browsertest.Fixture) {
 
 // publicPages has a cluster of its own, since it writes the community's terms.
 func publicPages(t *testing.T, s *browsertest.Fixture) {
-	s = &browsertest.Fixture{Browser: s.Browser, Cluster: browsertest.NewCluster(t, 1)}
+	s = &browsertest.Fixture{Browser: s.Browser, Cluster: browsertest.NewCluster(t, 1, browsertest.WithWorker)}
 	url, ada := s.Cluster.URLs[0], s.Admin(t, "ada")
 	public, private := ada.Post("for all #tea", "reply_to", ada.Post("Tea?")), ada.Post("for followers", "visibility", "followers")
 	ada.Post("And cake.", "reply_to", public)
@@ -119,7 +119,10 @@ func visitors(t *testing.T, s *browsertest.Fixture) {
 
 // followFromElsewhere has a cluster of its own, since it federates.
 func followFromElsewhere(t *testing.T, s *browsertest.Fixture) {
-	s = &browsertest.Fixture{Browser: s.Browser, Cluster: browsertest.NewCluster(t, 1, func(v *browsertest.Cluster) { v.PublicURL = "https://tea.example" })}
+	cluster := browsertest.NewCluster(t, 1, browsertest.WithWorker, func(v *browsertest.Cluster) {
+		v.PublicURL = "https://tea.example"
+	})
+	s = &browsertest.Fixture{Browser: s.Browser, Cluster: cluster}
 	s.Admin(t, "ada").Call("PATCH", "/v1/moderation/settings", map[string]string{"federation": "open"})
 	theirs := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, "%s %s of %s, from %q", r.Method, r.URL.Path, r.URL.Query().Get("uri"), r.Referer())

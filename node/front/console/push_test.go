@@ -161,7 +161,8 @@ func TestPushMessagesAreShownAndLeadToTheirViews(t *testing.T) {
 		t.Fatal(err)
 	}
 	service := &pushService{key, []byte("sixteen bytes ok"), make(chan []byte, 100)}
-	s := &browsertest.Fixture{Browser: browsertest.FullChromium(t), Cluster: browsertest.NewCluster(t, 1, func(v *browsertest.Cluster) { v.Poster = service })}
+	cluster := browsertest.NewCluster(t, 1, browsertest.WithWorker, func(v *browsertest.Cluster) { v.Poster = service })
+	s := &browsertest.Fixture{Browser: browsertest.FullChromium(t), Cluster: cluster}
 	ada, bo := s.Join(t, "ada"), s.Join(t, "bo")
 	p, x := ownProfile(s, ada, "/settings/notifications")
 	runFirst(p, service.script())

@@ -25,7 +25,7 @@ func TestShell(t *testing.T) {
 		"everything is on the first screen of a phone":              phone,
 		"the page goes on by itself when its node returns":          outage,
 		"a toast and a dialog do not cover each other":              toasts,
-	})
+	}, browsertest.WithWorker)
 }
 
 func login(t *testing.T, s *browsertest.Fixture) {

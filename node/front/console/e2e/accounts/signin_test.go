@@ -21,7 +21,8 @@ import (
 func balanced(t *testing.T) (s *browsertest.Fixture, site string) {
 	x := browsertest.NewProxy(t, "")
 	site = strings.Replace(x.URL, "127.0.0.1", "localhost", 1)
-	s = &browsertest.Fixture{Browser: browsertest.FullChromium(t), Cluster: browsertest.NewCluster(t, 2, func(c *browsertest.Cluster) { c.PublicURL = site })}
+	cluster := browsertest.NewCluster(t, 2, browsertest.WithWorker, func(c *browsertest.Cluster) { c.PublicURL = site })
+	s = &browsertest.Fixture{Browser: browsertest.FullChromium(t), Cluster: cluster}
 	x.LeadTo(s.Cluster.URLs[0])
 	var steps atomic.Int32
 	x.Inject(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
