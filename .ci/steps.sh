@@ -31,7 +31,8 @@ conclude() {
 }
 
 # go_test ARGUMENT... is go test with the tag full, except that an unexpected skip fails.
-go_test() { go run ./.ci/skips -tags full "$@"; }
+# Go's cache of results does not see what a test's subprocesses read, so CI does not use it.
+go_test() { go run ./.ci/skips -tags full ${CI:+-count=1} "$@"; }
 
 # services_tested alone|on-nodes lists the packages of services by whether their tests start whole nodes.
 services_tested() {

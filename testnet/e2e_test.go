@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,6 +30,16 @@ type command struct {
 var programDir = filepath.Join(os.TempDir(), "testnet-test-"+rand.Text())
 
 var buildOnce = sync.OnceValues(func() ([]byte, error) {
+	// Go caches a result until a directory that the test has read changes, and cannot see what go build reads.
+	err := filepath.WalkDir("..", func(_ string, entry fs.DirEntry, err error) error {
+		if err == nil && (entry.Name() == ".git" || entry.Name() == "node_modules") && entry.IsDir() {
+			return fs.SkipDir
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
 	return exec.Command("go", "build", "-ldflags=-s -w", "-o", programDir+"/", "grapevine/testnet", "grapevine/cmd/grapevine").CombinedOutput()
 })
 
