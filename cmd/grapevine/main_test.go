@@ -302,7 +302,9 @@ func shows(ts *testscript.TestScript, _ bool, args []string) {
 
 // pauseSince waits between two attempts of a command. Each costs a tenth of a second of CPU time, which the nodes
 // need, so the pauses grow with the wait.
-func pauseSince(began time.Time) { time.Sleep(min(50*time.Millisecond+time.Since(began)/4, time.Second)) }
+func pauseSince(began time.Time) {
+	time.Sleep(min(50*time.Millisecond+time.Since(began)/4, time.Second))
+}
 
 // until repeats a command until it succeeds or, with !, fails: [!] until COMMAND….
 func until(ts *testscript.TestScript, neg bool, args []string) {
