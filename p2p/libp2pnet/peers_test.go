@@ -35,7 +35,12 @@ func TestARetiredSecretOpensNoConnectionAndKeepsOnlyTrustedOnes(t *testing.T) {
 	early.SetSecrets([][32]byte{next, old}, nil)
 	for _, h := range hosts[1:] {
 		h.Handle("echo", echo)
-		if err := errors.Join(h.Connect(within(t), member.Self()), errorOf(member.Call(within(t), h.Self(), "echo", nil))); err != nil {
+		if err := h.Connect(within(t), member.Self()); err != nil {
+			t.Fatal(err)
+		}
+		// Before that, a call would make the member dial too, with the old secret.
+		eventually(t, "the member has accepted", func() bool { return member.Reachable(h.Self()) })
+		if _, err := member.Call(within(t), h.Self(), "echo", nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -49,8 +54,6 @@ func TestARetiredSecretOpensNoConnectionAndKeepsOnlyTrustedOnes(t *testing.T) {
 		t.Errorf("with the old secret: got %v, want ErrUnreachable", err)
 	}
 }
-
-func errorOf[T any](_ T, err error) error { return err }
 
 func TestOtherIdentityAtPeersAddressIsRejected(t *testing.T) {
 	c := newCluster()
