@@ -110,6 +110,7 @@ var notImported = map[store.Family][]uint8{
 	schema.FamilyJob: { // the job is new
 		schema.FieldResult, schema.FieldJobErrors, schema.FieldJobErrorCode, schema.FieldJobProgress,
 		schema.FieldJobOrigin, schema.FieldAuthorized,
+		130, // "post has data", which is no longer written
 	},
 	schema.FamilyJobPlace: {schema.FieldUntil},
 	// These hold later changes. A copy is created with their result.

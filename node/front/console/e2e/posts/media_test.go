@@ -132,6 +132,7 @@ func describing(t *testing.T, s *browsertest.Fixture) {
 }
 
 func attachingOffline(t *testing.T, s *browsertest.Fixture) {
+	s = &browsertest.Fixture{Browser: s.Browser, Cluster: browsertest.NewCluster(t, 2, browsertest.WithWorker)}
 	a := s.Join(t, "tunnel")
 	p, x := s.Behind(a, "/home")
 	p.AwaitWorker() // it has the script of the editor
