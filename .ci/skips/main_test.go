@@ -57,12 +57,12 @@ func TestTheSlowestTestsAreNamed(t *testing.T) {
 // TestSkipsAreJudgedByWhatIsMissing runs tests in a module that has the real package testenv.
 func TestSkipsAreJudgedByWhatIsMissing(t *testing.T) {
 	const tests = `package sample
-		import ("sample/testenv"; "testing")
+		import ("sample/testnet/testenv"; "testing")
 		func TestProgram(t *testing.T) { testenv.Program(t, "go") }
 		func TestData(t *testing.T) { testenv.Data(t, "set") }`
 	dir := filepath.Join(t.TempDir(), "clone")
 	err := errors.Join(
-		os.CopyFS(filepath.Join(dir, "testenv"), os.DirFS("../../testnet/testenv")),
+		os.CopyFS(filepath.Join(dir, "testnet", "testenv"), os.DirFS("../../testnet/testenv")),
 		os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module sample\ngo 1.27\n"), 0o600),
 		os.WriteFile(filepath.Join(dir, "sample_test.go"), []byte(tests), 0o600),
 	)

@@ -67,7 +67,8 @@ func StartEtcd(ctx context.Context, dir string, n int) (*Etcd, error) {
 // Put stores the n-th value of a client under its own key. When it returns, a majority of the
 // members has the value on disk.
 func (e *Etcd) Put(ctx context.Context, client, n int, value string) error {
-	request := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), fmt.Sprintf("posts/%05d/%012d", client, n))
+	key := fmt.Sprintf("posts/%05d/%012d", client, n)
+	request := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), key)
 	request = protowire.AppendString(protowire.AppendTag(request, 2, protowire.BytesType), value)
 	var reply []byte
 	return e.conns[client%len(e.conns)].Invoke(ctx, "/etcdserverpb.KV/Put", request, &reply, grpc.ForceCodecV2(encoded{}))

@@ -81,7 +81,8 @@ func (h *Homes) startPostgres(ctx context.Context, dir string, clients int) erro
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	create := exec.CommandContext(ctx, initdb, "--pgdata", dir, "--username", "bench", "--auth", "trust", "--encoding", "UTF8", "--locale", "C")
+	create := exec.CommandContext(ctx, initdb,
+		"--pgdata", dir, "--username", "bench", "--auth", "trust", "--encoding", "UTF8", "--locale", "C")
 	create.Dir = dir
 	if err := peers.As(create, "postgres", dir); err != nil {
 		return err
@@ -94,12 +95,14 @@ func (h *Homes) startPostgres(ctx context.Context, dir string, clients int) erro
 	if err != nil {
 		return err
 	}
-	h.posts, err = pgxpool.New(ctx, fmt.Sprintf("postgres://bench@127.0.0.1:%d/postgres?sslmode=disable&pool_max_conns=%d", free[0], clients))
+	url := fmt.Sprintf("postgres://bench@127.0.0.1:%d/postgres?sslmode=disable&pool_max_conns=%d", free[0], clients)
+	h.posts, err = pgxpool.New(ctx, url)
 	if err != nil {
 		return err
 	}
 	return h.postgres.Await(ctx, func(ctx context.Context) error {
-		_, err := h.posts.Exec(ctx, `CREATE TABLE IF NOT EXISTS posts (id bigserial PRIMARY KEY, author int NOT NULL, text text NOT NULL, created_at timestamptz NOT NULL DEFAULT now())`)
+		_, err := h.posts.Exec(ctx, `CREATE TABLE IF NOT EXISTS posts (id bigserial PRIMARY KEY, author int NOT NULL,
+			text text NOT NULL, created_at timestamptz NOT NULL DEFAULT now())`)
 		return err
 	})
 }
@@ -133,13 +136,15 @@ func home(user int) string { return "home:" + strconv.Itoa(user) }
 // Post stores a post and adds it to the home timelines of its readers.
 func (h *Homes) Post(ctx context.Context, author int, text string, readers []int) error {
 	var id int64
-	if err := h.posts.QueryRow(ctx, `INSERT INTO posts (author, text) VALUES ($1, $2) RETURNING id`, author, text).Scan(&id); err != nil {
+	const insert = `INSERT INTO posts (author, text) VALUES ($1, $2) RETURNING id`
+	if err := h.posts.QueryRow(ctx, insert, author, text).Scan(&id); err != nil {
 		return err
 	}
 	conn := h.homes.Get()
 	defer conn.Close()
 	for _, reader := range readers {
-		if err := errors.Join(conn.Send("LPUSH", home(reader), id), conn.Send("LTRIM", home(reader), 0, homeLength-1)); err != nil {
+		list := home(reader)
+		if err := errors.Join(conn.Send("LPUSH", list, id), conn.Send("LTRIM", list, 0, homeLength-1)); err != nil {
 			return err
 		}
 	}

@@ -14,8 +14,9 @@ type Jobs struct{ pool *pgxpool.Pool }
 
 // Jobs creates the job table in the database of the posts.
 func (h *Homes) Jobs(ctx context.Context) (*Jobs, error) {
-	_, err := h.posts.Exec(ctx, `CREATE TABLE IF NOT EXISTS jobs (id bigserial PRIMARY KEY, payload jsonb NOT NULL, priority int NOT NULL DEFAULT 0,
-		run_at timestamptz NOT NULL DEFAULT now(), state text NOT NULL DEFAULT 'waiting', attempts int NOT NULL DEFAULT 0, leased_until timestamptz, finished_at timestamptz);
+	_, err := h.posts.Exec(ctx, `CREATE TABLE IF NOT EXISTS jobs (id bigserial PRIMARY KEY, payload jsonb NOT NULL,
+		priority int NOT NULL DEFAULT 0, run_at timestamptz NOT NULL DEFAULT now(), state text NOT NULL DEFAULT 'waiting',
+		attempts int NOT NULL DEFAULT 0, leased_until timestamptz, finished_at timestamptz);
 		CREATE INDEX IF NOT EXISTS jobs_next ON jobs (priority DESC, run_at, id) WHERE state = 'waiting'`)
 	return &Jobs{h.posts}, err
 }
@@ -36,14 +37,17 @@ func (j *Jobs) Lease(ctx context.Context) (id int64, payload string, err error) 
 }
 
 func (j *Jobs) lease(ctx context.Context) (id int64, payload string, err error) {
-	err = j.pool.QueryRow(ctx, `UPDATE jobs SET state = 'leased', attempts = attempts + 1, leased_until = now() + interval '1 minute' WHERE id = (
-		SELECT id FROM jobs WHERE state = 'waiting' AND run_at <= now() ORDER BY priority DESC, run_at, id LIMIT 1 FOR UPDATE SKIP LOCKED)
+	err = j.pool.QueryRow(ctx, `UPDATE jobs SET state = 'leased', attempts = attempts + 1,
+		leased_until = now() + interval '1 minute' WHERE id = (
+		SELECT id FROM jobs WHERE state = 'waiting' AND run_at <= now()
+		ORDER BY priority DESC, run_at, id LIMIT 1 FOR UPDATE SKIP LOCKED)
 		RETURNING id, payload`).Scan(&id, &payload)
 	return id, payload, err
 }
 
 // Complete records that a job is done.
 func (j *Jobs) Complete(ctx context.Context, id int64) error {
-	_, err := j.pool.Exec(ctx, `UPDATE jobs SET state = 'done', finished_at = now() WHERE id = $1 AND state = 'leased'`, id)
+	_, err := j.pool.Exec(ctx, `UPDATE jobs SET state = 'done', finished_at = now()
+		WHERE id = $1 AND state = 'leased'`, id)
 	return err
 }

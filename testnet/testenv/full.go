@@ -47,7 +47,7 @@ func Data(tb testing.TB, name string) string {
 // DataPath returns the path of a file or directory in ../shared/data, which is beside the repository.
 func DataPath(name string) string {
 	root := Must(os.Getwd())
-	for !exists(filepath.Join(root, "go.mod")) && root != filepath.Dir(root) {
+	for !exists(filepath.Join(root, "testnet", "testenv")) && root != filepath.Dir(root) {
 		root = filepath.Dir(root)
 	}
 	return filepath.Join(root, "..", "shared", "data", name)
