@@ -293,7 +293,7 @@ func (c *cursor) fill(from []byte, inclusive bool) {
 // that have no key with the prefix, and returns nil at the end.
 func (c *cursor) runFrom(from int64) (head int64, r *run) {
 	if head = headOf(c.prefix); len(c.prefix) < headBytes {
-		found := false
+		var found bool
 		if c.step > 0 {
 			head, found = c.heads.Seek(from)
 		} else {
