@@ -51,8 +51,9 @@ func serviceKinds() []Kind {
 			"messages are retried automatically",
 	}, {
 		Code: ConverterFailing, Severity: degraded, Check: CheckStatus,
-		Advice: "for videos, install an ffmpeg with libx264, as with `apt install ffmpeg`; for images, check " +
-			"that the program's file is in place and that the node may start processes; then restart the node",
+		Advice: "for videos, install ffmpeg 5.1 or later with libx264, as with `apt install ffmpeg`; " +
+			"for images, check that the program's file is in place and that the node may start processes; " +
+			"then restart the node",
 	}, {
 		Code: BackupFailing, Severity: degraded, Check: CheckStatus,
 		Advice: "see `grapevine backup list --secret-file FILE`, and fix the cause that the node's log names; " +

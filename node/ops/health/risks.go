@@ -58,8 +58,8 @@ func risks() []risk {
 		finding.NoSignUpLimit.Found("there is no sign-up limit: one client can create any number of accounts"),
 		without("signups-per-minute"),
 	}, {
-		finding.NoFFmpeg.Found("ffmpeg is not installed: videos get no preview, and those of iPhones stay in HEVC, " +
-			"which some browsers cannot play"),
+		finding.NoFFmpeg.Found("ffmpeg is not installed: GIFs are not converted to video, videos get no preview, " +
+			"and those of iPhones stay in HEVC, which some browsers cannot play"),
 		func(n publicNode) bool { return n.Settings.LacksFFmpeg },
 	}, {
 		finding.MetricsPublic.Found("/metrics and the cluster's status are open to everyone"),

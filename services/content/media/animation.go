@@ -69,5 +69,6 @@ func readAnimation(file *os.File) (none animation, _ error) {
 	if err != nil || !info.Video || info.Duration == 0 {
 		return none, err
 	}
-	return animation{video, info.Duration}, nil
+	// A GIF counts in hundredths of a second. The rest is that of the frame that ffmpeg repeats.
+	return animation{video, info.Duration.Round(10 * time.Millisecond)}, nil
 }

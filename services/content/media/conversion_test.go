@@ -44,4 +44,13 @@ func TestTheProbeOfFFmpegPassesOnlyWithAWorkingOne(t *testing.T) {
 	if recordings.TryEncoder(t.Context(), filepath.Join(t.TempDir(), "gone")) == nil {
 		t.Error("a program that is missing passes")
 	}
+	// It stands for a version before 5.1, which converts videos but no GIFs.
+	const script = "#!/bin/sh\ncase $* in *-fps_mode*) exit 1 ;; esac\n"
+	old := filepath.Join(t.TempDir(), "ffmpeg")
+	if err := os.WriteFile(old, []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if recordings.TryEncoder(t.Context(), old) == nil {
+		t.Error("a version that lacks an option passes")
+	}
 }

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/gabriel-vasile/mimetype"
 
@@ -70,7 +69,7 @@ func (s *Service) process(ctx context.Context, m schema.Medium, r io.Reader, add
 	if err != nil {
 		return social.Media{}, timeoutAsOverload(err)
 	}
-	m.Duration = float64(a.duration.Round(time.Millisecond).Milliseconds()) / 1000
+	m.Duration = float64(a.duration.Milliseconds()) / 1000
 	return storePicture(ctx, m, p, a.video, add)
 }
 

@@ -56,12 +56,13 @@ func command(ctx context.Context, ffmpeg, container, path string, maxPixels int,
 	return cmd
 }
 
-// TryEncoder fails unless ffmpeg can encode a frame with H.264.
+// TryEncoder fails unless ffmpeg can encode a frame with H.264, and knows the options of Animate, as 5.1 does.
 func TryEncoder(ctx context.Context, ffmpeg string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, ffmpeg, "-v", "error", "-f", "rawvideo", "-pix_fmt", "gray", "-s", "16x16",
-		"-i", "pipe:0", "-c:v", "libx264", "-pix_fmt", "yuv420p", "-f", "null", "-")
+		"-i", "pipe:0", "-fps_mode", "passthrough", "-c:v", "libx264", "-pix_fmt", "yuv420p",
+		"-bsf:v", "setts=duration=1", "-f", "null", "-")
 	cmd.Stdin, cmd.Env = bytes.NewReader(make([]byte, 16*16)), []string{} // the node's environment contains secrets
 	if said, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("ffmpeg: %w: %.200s", err, bytes.TrimSpace(said))
