@@ -121,7 +121,6 @@ type diagnosis struct {
 	Skipped   []string       `json:"not_looked_at"` // checks skipped without the operator token
 	Unchecked []string       `json:"not_seen"`      // nodes that were not checked because they do not respond
 	Disks     []diskForecast `json:"disks"`
-	Notes     []string       `json:"notes,omitempty"`
 	Bundle    string         `json:"bundle,omitempty"`
 }
 
@@ -184,11 +183,6 @@ func (x examination) diagnose() diagnosis {
 	d.Disks = x.forecasts()
 	for i, f := range d.Disks {
 		d.Disks[i].Text = names.In(f.Text)
-	}
-	for _, f := range d.Advice {
-		if f.Code == string(finding.NoFFmpeg) { // where programs have always found it
-			d.Notes = append(d.Notes, f.What)
-		}
 	}
 	d.Well = len(d.Findings) == 0
 	return d
