@@ -22,7 +22,7 @@ func runCheck(ctx context.Context, o *options) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := allNodes(c)
+	nodes, err := allNodes(o, c)
 	if err != nil {
 		return err
 	}
@@ -58,14 +58,15 @@ func runCheck(ctx context.Context, o *options) error {
 
 // allNodes returns all nodes, or an error if one is down, since its replicas could not be
 // compared.
-func allNodes(c *cluster.Cluster) (*loadgen.Nodes, error) {
+func allNodes(o *options, c *cluster.Cluster) (*loadgen.Nodes, error) {
 	s, err := c.State()
 	if err != nil {
 		return nil, err
 	}
 	for _, n := range s.Nodes {
 		if !n.Process.Alive() {
-			return nil, fmt.Errorf("node %d is down, so its copies cannot be compared; start it with: testnet restart %d", n.Index, n.Index)
+			return nil, fmt.Errorf("node %d is down, so its copies cannot be compared; "+
+				"start it with: go run ./testnet restart %d%s", n.Index, n.Index, dataHint(o))
 		}
 	}
 	return connect(s.Nodes), nil

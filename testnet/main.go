@@ -64,18 +64,19 @@ func run(ctx context.Context, args []string, stdout, stderr *os.File) int {
 	return exitOK
 }
 
-// runProgram builds a command in internal/cmd, runs it, and returns its exit code.
+// runProgram builds a command in internal/cmd, runs it, and returns its exit code. The program stays in the user's
+// cache directory, so that it is linked only when it has changed.
 func runProgram(ctx context.Context, name string, args []string, stdout, stderr *os.File) int {
-	dir, err := os.MkdirTemp("", "grapevine-"+name+"-")
+	cache, err := os.UserCacheDir()
+	program := filepath.Join(cache, "grapevine-testnet", name)
 	if err == nil {
-		defer os.RemoveAll(dir)
-		err = cluster.Build(ctx, "testnet/internal/cmd/"+name, filepath.Join(dir, name), stderr)
+		err = cluster.Build(ctx, "testnet/internal/cmd/"+name, program, stderr)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "testnet: %v\n", err)
 		return exitFailed
 	}
-	cmd := exec.CommandContext(ctx, filepath.Join(dir, name), args...)
+	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it stops its nodes
 	err = cmd.Run()

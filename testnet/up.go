@@ -24,7 +24,7 @@ func up(ctx context.Context, o *options) (err error) {
 		}
 	})
 	if errors.Is(err, cluster.ErrRunning) {
-		return fmt.Errorf("%w; stop it with: testnet stop, or choose another -data DIR", err)
+		return fmt.Errorf("%w; stop it with: go run ./testnet stop%s, or choose another -data DIR", err, dataHint(o))
 	}
 	if c == nil {
 		return err

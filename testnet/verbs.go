@@ -100,7 +100,7 @@ func (l *list) String() string     { return strings.Join(*l, ",") }
 func (l *list) Set(v string) error { *l = append(*l, v); return nil }
 
 func (o *options) common(f *flag.FlagSet) {
-	f.StringVar(&o.data, "data", "", "run directory `DIR`, kept at the end (default: a temporary directory)")
+	f.StringVar(&o.data, "data", "", "the testnet's run directory `DIR`, which up keeps (default: a temporary one)")
 	// Defaults of flags that a verb does not define must pass verify as well.
 	o.nodes, o.workers, o.timeout, o.output = 3, 64, time.Minute, "table"
 }

@@ -24,7 +24,6 @@ const Program = "cmd/grapevine"
 // the PATH and a working directory in the repository.
 func Build(ctx context.Context, command, binary string, log *os.File) error {
 	begun, path := time.Now(), "grapevine/"+command
-	fmt.Fprintf(log, "building %s; the first time takes a few minutes\n", command)
 	list := exec.CommandContext(ctx, "go", "list", "-deps", "-f", "{{if .Stale}}{{.ImportPath}}{{end}}", path)
 	list.Stderr = log // which says what it downloads
 	listed, err := list.Output()
@@ -32,7 +31,11 @@ func Build(ctx context.Context, command, binary string, log *os.File) error {
 		return fmt.Errorf("build %s, from within the repository: %w", command, err)
 	}
 	stale := strings.Fields(string(listed))
-	meter := progress.New(log, "packages compiled", len(stale)-1) // the command itself always counts as stale
+	imports := max(len(stale)-1, 0) // the command itself counts as stale unless it is installed
+	if imports > 0 {
+		fmt.Fprintf(log, "building %s; the first time takes a few minutes\n", command)
+	}
+	meter := progress.New(log, "packages compiled", imports)
 	build := exec.CommandContext(ctx, "go", "build", "-v", "-ldflags=-w", "-o", binary, path)
 	said, err := build.StderrPipe()
 	if err != nil {
@@ -53,7 +56,7 @@ func Build(ctx context.Context, command, binary string, log *os.File) error {
 	if err := build.Wait(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", command, err, &failure)
 	}
-	fmt.Fprintf(log, "built in %s\n", time.Since(begun).Round(100*time.Millisecond))
+	fmt.Fprintf(log, "built %s in %s\n", command, time.Since(begun).Round(100*time.Millisecond))
 	return nil
 }
 

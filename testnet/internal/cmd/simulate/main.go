@@ -10,6 +10,8 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -27,6 +29,9 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := s.simulate(ctx)
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("interrupted: %w", err)
+	}
 	stop()
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "testnet: %v\n", err)
@@ -65,6 +70,15 @@ func (s *options) define(f *flag.FlagSet) {
 var errInvariant = errors.New("an invariant does not hold")
 
 func (s *options) simulate(ctx context.Context) error {
+	if s.mutation != "" {
+		known, err := host.Mutations(ctx)
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(known, s.mutation) {
+			return fmt.Errorf("-mutation %q: there are %s", s.mutation, strings.Join(known, ", "))
+		}
+	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return fmt.Errorf("where to keep the compiled simulation: %w", err)

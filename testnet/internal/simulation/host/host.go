@@ -15,6 +15,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -91,6 +93,20 @@ func build(ctx context.Context, cfg Config) (string, error) {
 		return "", fmt.Errorf("building the simulation, from within the repository: %w\n%s", err, out)
 	}
 	return path, nil
+}
+
+// Mutations returns the names of the deliberate faults that store/fault declares. It needs what New does.
+func Mutations(ctx context.Context) (names []string, _ error) {
+	dir, err := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "grapevine/store/fault").Output()
+	if err != nil {
+		return nil, fmt.Errorf("finding store/fault, from within the repository: %w", err)
+	}
+	source, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(dir)), "fault.go"))
+	for _, match := range regexp.MustCompile(`Name = "(.+?)"`).FindAllSubmatch(source, -1) {
+		names = append(names, string(match[1]))
+	}
+	slices.Sort(names)
+	return names, err
 }
 
 // arguments returns the arguments of the test binary, which fails after timeout on its own clock,

@@ -2,8 +2,6 @@ package host
 
 import (
 	"maps"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -167,13 +165,8 @@ func TestEveryDeliberateFaultIsTried(t *testing.T) {
 	for _, m := range mutations {
 		tried = append(tried, m.name)
 	}
-	var declared []string
-	source := testenv.Must(os.ReadFile("../../../../store/fault/fault.go"))
-	for _, match := range regexp.MustCompile(`Name = "(.+?)"`).FindAllSubmatch(source, -1) {
-		declared = append(declared, string(match[1]))
-	}
+	declared := testenv.Must(Mutations(t.Context()))
 	slices.Sort(tried)
-	slices.Sort(declared)
 	if !slices.Equal(tried, declared) {
 		t.Errorf("the tests try %v, but store/fault declares %v", tried, declared)
 	}
