@@ -28,7 +28,7 @@ type animation struct {
 }
 
 // animate converts an animated GIF within the limits. The result is empty for any other image, and if ffmpeg is
-// missing, is busy for too long, or fails: the GIF itself is always kept, and plays.
+// missing or fails: the GIF itself is always kept, and plays. If ffmpeg is busy for too long, the upload is refused.
 func (s *Service) animate(ctx context.Context, p pictures.Picture) (none animation, _ error) {
 	pixels := int64(p.Width) * int64(p.Height)
 	if s.cfg.FFmpeg == "" || p.Frames < 2 || p.Frames > maxAnimationFrames ||
@@ -38,8 +38,8 @@ func (s *Service) animate(ctx context.Context, p pictures.Picture) (none animati
 	}
 	waiting, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
-	if s.ffmpeg.Acquire(waiting, 1) != nil {
-		return none, ctx.Err()
+	if err := s.ffmpeg.Acquire(waiting, 1); err != nil {
+		return none, timeoutAsOverload(err)
 	}
 	defer s.ffmpeg.Release(1)
 	from, _, err := s.spool(bytes.NewReader(p.Data), int64(len(p.Data)))

@@ -89,6 +89,7 @@ func New(cfg Config) *Service {
 	if cfg.Purges == nil {
 		cfg.Purges = NewPurges(cfg.Rows)
 	}
+	discardLeftovers(cfg.Dir)
 	s := &Service{
 		Purges: cfg.Purges,
 		cfg:    cfg, processor: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1),

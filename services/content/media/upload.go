@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/gabriel-vasile/mimetype"
@@ -120,7 +121,7 @@ func tooLarge(most int64) error {
 // spool writes an upload to a temporary file, which the caller must discard. There may be many slow
 // clients, so uploads are not buffered in memory.
 func (s *Service) spool(r io.Reader, most int64) (file *os.File, size int64, err error) {
-	if file, err = os.CreateTemp(s.cfg.Dir, "upload-*"); err != nil {
+	if file, err = os.CreateTemp(s.cfg.Dir, spoolPrefix+"*"); err != nil {
 		return nil, 0, fmt.Errorf("store an upload: %w", err)
 	}
 	if size, err = io.Copy(file, io.LimitReader(r, most+1)); err != nil {
@@ -133,6 +134,19 @@ func (s *Service) spool(r io.Reader, most int64) (file *os.File, size int64, err
 		return nil, 0, err
 	}
 	return file, size, nil
+}
+
+// spoolPrefix begins the names of temporary files.
+const spoolPrefix = "upload-"
+
+// discardLeftovers removes the temporary files that a crash has left in a node's own directory.
+func discardLeftovers(dir string) {
+	entries, _ := os.ReadDir(dir) // "" stands for the system's directory, which others use too, and has none
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), spoolPrefix) {
+			_ = os.Remove(filepath.Join(dir, e.Name())) // the next start tries again
+		}
+	}
 }
 
 func discard(file *os.File) {
