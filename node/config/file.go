@@ -1,8 +1,10 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -17,8 +19,21 @@ type entry struct {
 // parseFile reads the settings from a YAML mapping, which may be a JSON object.
 func parseFile(path string, text []byte) (map[string]entry, []error) {
 	var document yaml.Node
-	if err := yaml.Unmarshal(text, &document); err != nil {
-		return nil, []error{fmt.Errorf("--config: %s is not YAML: %s", path, syntaxError(err))}
+	for documents := yaml.NewDecoder(bytes.NewReader(text)); ; {
+		var next yaml.Node
+		err := documents.Decode(&next)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		switch {
+		case err != nil:
+			return nil, []error{fmt.Errorf("--config: %s is not YAML: %s", path, syntaxError(err))}
+		case document.IsZero():
+			document = next
+		case len(next.Content) > 0 && next.Content[0].ShortTag() != "!!null":
+			return nil, []error{fmt.Errorf("--config: %s has a second document on line %d; remove the --- before it",
+				path, next.Content[0].Line)}
+		}
 	}
 	if len(document.Content) == 0 {
 		return nil, nil // nothing but comments

@@ -58,6 +58,17 @@ func TestAListInTheFileMayBeEmpty(t *testing.T) {
 	}
 }
 
+func TestASecondDocumentIsRefusedUnlessItIsEmpty(t *testing.T) {
+	t.Parallel()
+	_, err := load(t, "---\ndata: d\n---\nzone: b\n", nil)
+	if err == nil || !strings.Contains(err.Error(), "second document on line 4") {
+		t.Errorf("got %v", err)
+	}
+	if _, err := load(t, "---\ndata: d\n---\n# the end\n", nil); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestASyntaxErrorNamesTheLineOfTheMistake(t *testing.T) {
 	t.Parallel()
 	for _, mistake := range []string{"zone", `zone: "a`, "zone: [a", " zone: a", "\tzone: a"} {
