@@ -121,7 +121,7 @@ func (s Reports) notes() []string {
 	}
 	if mix := s.Mixed(); len(mix) > 0 {
 		notes = append(notes, "version mix: "+strings.Join(mix, "; ")+
-			". New features may be unavailable until all nodes run the newer version: continue the upgrade, one node at a time.")
+			". Continue the upgrade, one node at a time.")
 	}
 	if u := s.upgrade(); u != nil && !u.Finalized {
 		notes = append(notes, upgradeNote(*u))

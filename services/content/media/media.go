@@ -300,7 +300,8 @@ func (s *Service) open(ctx context.Context, m schema.Medium, v version) (Content
 	}
 	from, size, kind := v.within(m)
 	if size == 0 && v != original {
-		return Content{}, none(m.ID)
+		return Content{}, social.Errorf(social.NotFound, "the media %.40q has no such version; use its url", m.ID).
+			WithCode(social.CodeUploadUnusable)
 	}
 	f, err := s.cfg.Files.Open(ctx, m.ID)
 	if errors.Is(err, store.ErrNotFound) {

@@ -71,7 +71,8 @@ var ErrNotHere = errors.New("cluster: the commit cannot be built here")
 func BuildCommit(ctx context.Context, commit, binary string) (id string, err error) {
 	out, err := exec.CommandContext(ctx, "git", "rev-parse", "--verify", "--quiet", commit+"^{commit}").Output()
 	if err != nil {
-		return "", fmt.Errorf("%w: %s: %w; a whole clone has it: `git fetch --unshallow`", ErrNotHere, commit, err)
+		return "", fmt.Errorf("%w: %s: %w; check the name, or run `git fetch --unshallow` in a shallow clone",
+			ErrNotHere, commit, err)
 	}
 	id = strings.TrimSpace(string(out))
 	source, err := sourceOf(ctx, id)
