@@ -90,3 +90,22 @@ func TestReadOnlyDiskIsNotReportedAsDamage(t *testing.T) {
 		t.Errorf("has %q", got)
 	}
 }
+
+// A file's name goes before its space does, so one caller can find the ballast gone and the disk still full.
+func TestAllWhoNeedRoomAtOnceGetThatOfTheBallast(t *testing.T) {
+	t.Parallel()
+	disk := SmallDisk(t, "42m")
+	space := &watermark{measure: freeBytesIn(disk), ballast: ballast(filepath.Join(disk, "ballast"))}
+	for range 10 {
+		must(t, space.ballast.create())
+		var callers sync.WaitGroup
+		for range 4 {
+			callers.Go(func() {
+				if err := space.makeRoom(bufferBytes); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		callers.Wait()
+	}
+}

@@ -29,6 +29,7 @@ type watermark struct {
 	// free. Nil means none.
 	reserve func() uint64
 	ballast ballast
+	freeing sync.Mutex // held while the ballast is removed: its name goes before its space does
 
 	mu       sync.Mutex
 	readOnly bool
@@ -102,6 +103,8 @@ func (w *watermark) makeRoom(bytes uint64) error {
 	if w.fits(bytes) == nil {
 		return nil
 	}
+	w.freeing.Lock()
+	defer w.freeing.Unlock()
 	w.ballast.remove()
 	return w.fits(bytes)
 }
