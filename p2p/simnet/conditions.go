@@ -42,6 +42,22 @@ func (n *Network) SetLink(from, to p2p.NodeID, c Conditions) {
 	n.link(from, to).set(c)
 }
 
+// SetUplink limits what a node sends to all others together, in bytes per second, for messages sent
+// from now on. They wait in one queue of any length, in the order of sending. 0 removes the limit,
+// which otherwise outlasts a crash. The failure detector does not notice it.
+func (n *Network) SetUplink(id p2p.NodeID, rate int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	switch up := n.uplinks[id]; {
+	case rate <= 0:
+		delete(n.uplinks, id)
+	case up == nil:
+		n.uplinks[id] = &uplink{rate: rate}
+	default:
+		up.rate = rate
+	}
+}
+
 // SetAll sets the conditions of every direction, including those of nodes that join
 // later.
 func (n *Network) SetAll(c Conditions) {
@@ -57,11 +73,12 @@ func (n *Network) setAll(c Conditions) {
 	}
 }
 
-// ClearFaults ends every fault except crashes: cuts are healed, conditions are reset to the
+// ClearFaults ends every fault except crashes: cuts are healed, conditions and uplinks are reset to the
 // initial ones, paused nodes resume, and false suspicions end.
 func (n *Network) ClearFaults() {
 	n.change(func() {
 		n.heal()
+		clear(n.uplinks)
 		n.setAll(n.opts.Conditions())
 		for _, s := range n.beliefs {
 			s.suspected = false

@@ -106,6 +106,23 @@ func TestConditionsHoldForNodesThatJoinLater(t *testing.T) {
 	})
 }
 
+func TestMessagesToAllPeersQueueForTheUplink(t *testing.T) {
+	withNetwork(t, 3, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+		logs := []*log{listen(t, nodes[0]), listen(t, nodes[1]), listen(t, nodes[2])}
+		network.SetUplink(name(0), 1000)
+		send(t, nodes[0], 1, "first")
+		send(t, nodes[0], 2, "second")
+		send(t, nodes[1], 0, "inbound")
+		logs[0].expect(t, time.Second, "node-1: inbound at 0s")
+		logs[1].expect(t, 0, "node-0: first at 5ms")
+		logs[2].expect(t, 0, "node-0: second at 11ms")
+
+		network.ClearFaults()
+		send(t, nodes[0], 1, "free")
+		logs[1].expect(t, 0, "node-0: free at 1.0003s")
+	})
+}
+
 func TestMessagesQueueForBandwidth(t *testing.T) {
 	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		listen(t, nodes[0])

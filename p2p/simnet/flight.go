@@ -39,7 +39,7 @@ func (n *Network) launch(f *flight) {
 		return
 	}
 	now := time.Now()
-	f.schedule(f.link.transmit(now, f.size).Add(f.delay))
+	f.schedule(n.transmit(now, f).Add(f.delay))
 	f.seq = f.link.sent
 	f.link.sent++
 	if f.due.After(now) || n.due(now) {

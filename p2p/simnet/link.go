@@ -15,11 +15,11 @@ type direction struct{ from, to p2p.NodeID }
 // link is the state of one direction.
 type link struct {
 	Conditions
+	queue
 	rng     *rand.Rand
 	cut     bool
 	broken  chan struct{} // closed by a cut or a reset, which loses all messages in transit
 	severed time.Time     // see Sever; zero if it is not
-	free    time.Time     // when all earlier messages have been transmitted
 	sent    uint64        // messages so far
 }
 
@@ -64,16 +64,35 @@ func (l *link) delay() time.Duration {
 // sequence is unchanged.
 func (l *link) chance(p float64) bool { return p > 0 && l.rng.Float64() < p }
 
-// transmit returns the time at which a message of the given size, sent now, has been
-// transmitted at the link's bandwidth.
-func (l *link) transmit(now time.Time, size int) time.Time {
-	if l.Bandwidth <= 0 {
-		return now
+// queue sends messages one after another, at a limited rate.
+type queue struct {
+	free time.Time // when all earlier messages have been sent
+}
+
+// transmit returns when a message of the given size that is queued at the given time has been sent.
+// The rate is in bytes per second, and 0 means unlimited.
+func (q *queue) transmit(at time.Time, size, rate int) time.Time {
+	if rate <= 0 {
+		return at
 	}
-	if l.free.Before(now) {
-		l.free = now
+	if q.free.Before(at) {
+		q.free = at
 	}
-	seconds := float64(size) / float64(l.Bandwidth)
-	l.free = l.free.Add(time.Duration(seconds * float64(time.Second)))
-	return l.free
+	seconds := float64(size) / float64(rate)
+	q.free = q.free.Add(time.Duration(seconds * float64(time.Second)))
+	return q.free
+}
+
+// uplink is a node's way out, which all its links share.
+type uplink struct {
+	queue
+	rate int // bytes per second
+}
+
+// transmit returns when a message that is sent now has passed its sender's uplink and its link.
+func (n *Network) transmit(now time.Time, f *flight) time.Time {
+	if up := n.uplinks[f.from]; up != nil {
+		now = up.transmit(now, f.size, up.rate)
+	}
+	return f.link.transmit(now, f.size, f.link.Bandwidth)
 }

@@ -70,6 +70,7 @@ type Network struct {
 	nodes       map[p2p.NodeID]*Node
 	order       []*Node // by id
 	links       map[direction]*link
+	uplinks     map[p2p.NodeID]*uplink // only those with a limit
 	beliefs     map[direction]*belief
 	flights     []*flight   // in transit, by arrival time
 	lastArrival time.Time   // arrival time of the last message
@@ -91,6 +92,7 @@ func New(o Options) *Network {
 		defaults: o.Conditions(),
 		nodes:    map[p2p.NodeID]*Node{},
 		links:    map[direction]*link{},
+		uplinks:  map[p2p.NodeID]*uplink{},
 		beliefs:  map[direction]*belief{},
 		traffic:  map[Flow]Volume{},
 	}
