@@ -93,15 +93,16 @@ func (n *Node) startFanout() error {
 		Steady: n.store.Steady, Current: n.store.Current, Gather: true, Work: n.store.Watermarks().Tracker,
 		Rules: rules.New(rules.Config{
 			Rows: n.store, PartitionOf: n.partitionOf, Cache: n.cache, WantedCard: n.wantedCard,
-			Steady: n.store.Steady, StableFor: n.store.StableFor,
+			Steady: n.store.Steady, OwnersHaveAll: n.store.OwnersHaveAll,
 			HasRelays: n.policy.HasRelays, Now: n.deps.Now,
 			HasFederated: func(ctx context.Context) (bool, error) {
 				f, err := n.policy.Federation(ctx)
 				return f.Domain != "", err
 			},
 		}),
-		Logger: n.log, Metrics: n.metrics,
+		Held: n.store.ScanIndexHeld, Logger: n.log, Metrics: n.metrics,
 	})
+	n.schedule(n.fanout.Task())
 	n.standIns.add(n.fanout.StandIn)
 	if err := progress.listen(n.deps.Broadcaster, n.fanout.Done); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/fanout"
+	"grapevine/services/fanout/rules"
 	"grapevine/services/integrations/jobs"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
@@ -116,23 +117,46 @@ func (o *partitionedStore) GetMany(ctx context.Context, keys []store.Key) ([]crd
 	return rows, nil
 }
 
-// A like arrives before its post, and the owner that has the post is cut off again.
-func TestRowIsKeptWhileOwnerOfItsPostIsUnreachable(t *testing.T) {
+// answeredIf configures a worker whose node reaches all members only while a condition holds.
+func answeredIf(reachesAll func() bool) func(*fanout.Config) {
+	return func(c *fanout.Config) {
+		c.Rules = rules.New(rules.Config{
+			Rows: c.Rows, PartitionOf: c.PartitionOf, Steady: reachesAll,
+			OwnersHaveAll: func(context.Context, store.Slot) bool { return reachesAll() },
+		})
+	}
+}
+
+// wantLogReleased checks that neither the worker nor the review holds the change log back.
+func (w *fixture) wantLogReleased(n *node) {
+	w.t.Helper()
+	for _, stage := range fanout.Stages() {
+		if at, _ := n.log.Cursor(w.t.Context(), stage.Consumer); at != n.log.Last() {
+			w.t.Errorf("%s is at %d of %d changes", stage.Consumer, at, n.log.Last())
+		}
+	}
+}
+
+// A like arrives before its post, and the node that has the post is cut off again.
+func TestARowIsKeptForAsLongAsItsPostMayBeOnAnUnreachableNode(t *testing.T) {
 	for name, c := range map[string]struct {
-		deleted bool
-		away    time.Duration
-		left    int
+		deleted, allReturn bool
+		left               int
 	}{
-		"the post comes":            {false, 9 * time.Minute, 1},
-		"the post was deleted":      {true, 9 * time.Minute, 0},
-		"the owner does not return": {true, time.Hour, 0},
+		"the post comes": {false, true, 1},
+		"the post comes, but a node stays absent": {false, false, 1},
+		"the post was deleted":                    {true, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(w *fixture) {
 				ann, bob := w.signUp("ann"), w.signUp("bob")
 				rows := &partitionedStore{Store: w.rows, post: w.post(ann, social.NewPost{Text: "hello"})}
 				rows.away.Store(true)
-				n := w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })
+				configure := func(cfg *fanout.Config) {
+					cfg.Rows = rows
+					answeredIf(func() bool { return c.allReturn && !rows.away.Load() })(cfg)
+				}
+				n := w.start(newLog(w), true, configure)
 				if w.waitForReview(); c.deleted {
 					w.must(w.posts.Delete(w.t.Context(), ann, rows.post))
 					w.waitForReview()
@@ -142,13 +166,18 @@ func TestRowIsKeptWhileOwnerOfItsPostIsUnreachable(t *testing.T) {
 				w.follow(bob, ann)
 				synctest.Wait()
 				w.wantRow("a later change of the partition", schema.Follower(ann.User, bob.User), true)
+				w.waitForReview()
+				w.wantLogReleased(n)
 				n.stop()
-				w.start(n.log, true, func(c *fanout.Config) { c.Rows = rows })
+				n = w.start(n.log, true, configure)
 
-				time.Sleep(9 * time.Minute)
+				changes := n.log.Last()
+				time.Sleep(2 * time.Hour)
 				w.wantRow("the like in doubt", schema.Like(rows.post, bob.User), true)
-				time.Sleep(c.away - 9*time.Minute)
-				rows.away.Store(c.away == time.Hour)
+				if n.log.Last() != changes || n.Idle() {
+					w.t.Errorf("waiting has made %d writes, and the worker is idle: %t", n.log.Last()-changes, n.Idle())
+				}
+				rows.away.Store(false)
 				w.waitForReview()
 				for _, f := range []store.Family{schema.FamilyLiked, schema.FamilyLike} {
 					if n := len(w.rows.Keys(f)); n != c.left {
@@ -158,9 +187,30 @@ func TestRowIsKeptWhileOwnerOfItsPostIsUnreachable(t *testing.T) {
 				if notified := len(w.rowsOf(schema.FamilyNotification, ann)); notified != 1+c.left {
 					w.t.Errorf("%d notifications, want one of the follow and %d of the like", notified, c.left)
 				}
+				if !n.Idle() {
+					w.t.Errorf("in doubt are still %v", w.rows.Keys(schema.FamilyInDoubt))
+				}
 			})
 		})
 	}
+}
+
+func TestADeletionDoesNotWaitForAnUnreachableNode(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		w.start(newLog(w), true, answeredIf(func() bool { return false }))
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		post := w.post(ann, social.NewPost{Text: "hello"})
+		w.must(w.posts.Like(t.Context(), bob, post))
+		w.post(bob, social.NewPost{Text: "an answer", ReplyTo: post})
+		w.waitForReview()
+		w.must(w.posts.Delete(t.Context(), ann, post))
+		w.waitForReview()
+		for _, f := range []store.Family{schema.FamilyLiked, schema.FamilyLike, schema.FamilyReply, schema.FamilyInDoubt} {
+			if left := w.rows.Keys(f); len(left) > 0 {
+				t.Errorf("%v is left", left)
+			}
+		}
+	})
 }
 
 // TestNothingOutlivesItsAccount covers every kind of row that is declared to be deleted with an

@@ -16,6 +16,7 @@ import (
 
 	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/store"
 	"grapevine/store/watermark"
 )
@@ -71,6 +72,8 @@ type Config struct {
 	PartitionOf func(store.Slot) store.Partition
 	// Current reports whether this node serves a slot. Nil means never.
 	Current func(context.Context, store.Slot) bool
+	// Held reads this node's rows of an indexed family. Only Idle needs it.
+	Held func(store.IndexRange) ([]store.Entry, error)
 	// Announce notifies the other owners, on a best-effort basis, of the writes whose consequences
 	// are written; they pass these to Done. It must not block. Nil disables announcements.
 	Announce func(done []store.Seen)
@@ -276,9 +279,15 @@ func (w *Worker) Pending() float64 {
 	return left
 }
 
-// Idle reports whether every change in the log is derived and reviewed, so that the worker writes
-// nothing until the log grows.
-func (w *Worker) Idle() bool { return w.Pending() == 0 && w.reviewed.Load() >= w.cfg.Log.Last() }
+// Idle reports whether every change in the log is derived and reviewed, and no row is in doubt, so that the worker
+// writes nothing until the log grows.
+func (w *Worker) Idle() bool {
+	doubts, err := w.cfg.Held(store.IndexRange{Family: schema.FamilyInDoubt, Limit: 1})
+	return err == nil && len(doubts) == 0 && w.Pending() == 0 && w.reviewed.Load() >= w.cfg.Log.Last()
+}
+
+// Task returns the periodic work of the rules.
+func (w *Worker) Task() tasks.Task { return w.cfg.Rules.Task() }
 
 // noCursor stands for a cursor that was never saved. The log is kept only for consumers
 // with a saved cursor, even if that is 0.

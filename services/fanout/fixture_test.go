@@ -2,6 +2,7 @@ package fanout_test
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
@@ -160,6 +162,21 @@ type node struct {
 	stop      func()
 }
 
+// taskHost runs a node's task. Its look at an empty index does not count as a read.
+type taskHost struct {
+	servicetest.Host
+	node *node
+}
+
+func (h taskHost) Leads(store.Partition) bool { return h.node.leads.Load() }
+
+func (h taskHost) ScanIndexHeld(r store.IndexRange) ([]store.Entry, error) {
+	if len(h.Keys(r.Family)) == 0 {
+		return nil, nil
+	}
+	return h.Host.ScanIndexHeld(r)
+}
+
 func newLog(w *fixture) *log { return &log{Store: w.rows, cursors: map[string]uint64{}} }
 
 // start runs a worker that leads every partition, or none, until the test ends or
@@ -167,8 +184,10 @@ func newLog(w *fixture) *log { return &log{Store: w.rows, cursors: map[string]ui
 func (w *fixture) start(l *log, leads bool, change func(*fanout.Config)) *node {
 	n := &node{log: l, cache: w.rows.NewCache(), announced: make(chan []store.Seen, 1000)}
 	n.leads.Store(leads)
+	host := taskHost{servicetest.Host{Store: w.rows}, n}
 	cfg := fanout.Config{
 		Log: l, Rows: w.rows, PartitionOf: servicetest.PartitionOf, Current: w.rows.Current,
+		Held:     host.ScanIndexHeld,
 		Leads:    func(store.Partition) bool { return n.leads.Load() },
 		Announce: func(done []store.Seen) { n.announced <- done },
 	}
@@ -182,7 +201,10 @@ func (w *fixture) start(l *log, leads bool, change func(*fanout.Config)) *node {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
+	runner := tasks.NewRunner(tasks.Config{Host: host, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+	runner.Start(n.Task())
 	n.stop = sync.OnceFunc(func() {
+		_ = runner.Close() // never fails
 		cancel()
 		if err := <-ended; err != nil {
 			w.t.Errorf("Run: %v", err)

@@ -11,7 +11,6 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/fanout"
-	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
@@ -164,34 +163,54 @@ func TestReplyOrMentionRowWithoutPostIsRemoved(t *testing.T) {
 }
 
 func TestAMentionIsKeptWhileItsPostMayBeOnAnUnreachableNode(t *testing.T) {
-	for name, end := range map[string]func(steady *atomic.Bool){
-		"until the cluster is steady": func(steady *atomic.Bool) { steady.Store(true) },
-		"but not for a whole outage":  func(*atomic.Bool) { time.Sleep(rules.MaxPostponement) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(w *fixture) {
-				steady, began := new(atomic.Bool), time.Now()
-				w.start(newLog(w), true, func(c *fanout.Config) {
-					c.Rules = rules.New(rules.Config{
-						Rows: c.Rows, PartitionOf: c.PartitionOf,
-						Steady: steady.Load, StableFor: func() time.Duration { return time.Since(began) },
-					})
-				})
-				ann, bob := w.signUp("ann"), w.signUp("bob")
-				mention := schema.Mentioned(bob.User, social.NewID(1, began))
-				cause := schema.EncodeCause(schema.Cause{At: 1, By: ann.User})
-				w.write(store.Mutation{Key: mention, Op: store.Put, Value: cause})
-				follower := schema.Follower(bob.User, ann.User)
-				w.rows.Concurrently(follower, nil)
-				w.waitForReview()
-				w.wantRow("the mention", mention, true)
-				w.wantRow("a row that the review can restore", follower, false)
-				end(steady)
-				w.waitForReview()
-				w.wantRow("the mention afterwards", mention, false)
-			})
-		})
-	}
+	inBubble(t, func(w *fixture) {
+		var reachesAll atomic.Bool
+		n := w.start(newLog(w), true, answeredIf(reachesAll.Load))
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		mention := schema.Mentioned(bob.User, social.NewID(1, time.Now()))
+		cause := schema.EncodeCause(schema.Cause{At: 1, By: ann.User})
+		w.write(store.Mutation{Key: mention, Op: store.Put, Value: cause})
+		follower := schema.Follower(bob.User, ann.User)
+		w.rows.Concurrently(follower, nil)
+		time.Sleep(2 * time.Hour)
+		w.wantRow("the mention", mention, true)
+		w.wantRow("a row that the review can restore", follower, false)
+		w.wantLogReleased(n)
+		reachesAll.Store(true)
+		w.waitForReview()
+		w.wantRow("the mention afterwards", mention, false)
+	})
+}
+
+func TestHashtagsMatchAnEditHoweverLateTheirRowsArrive(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		var reachesAll atomic.Bool
+		w.start(newLog(w), true, answeredIf(reachesAll.Load))
+		ann := w.signUp("ann")
+		post := w.post(ann, social.NewPost{Text: "#old #kept"})
+		w.ok(w.posts.Revise(t.Context(), ann, post, social.PostPatch{Text: new("#kept")}))
+		time.Sleep(time.Hour)
+		w.rows.Concurrently(schema.Tagged("old", post), nil)
+		w.write(store.Mutation{Key: schema.Tagged("kept", post), Op: store.Remove})
+		reachesAll.Store(true)
+		w.waitForReview()
+		w.wantRow("the hashtag that the edit removed", schema.Tagged("old", post), false)
+		w.wantRow("the one that it kept", schema.Tagged("kept", post), true)
+	})
+}
+
+func TestTheOptionsOfAFollowAreKeptWhileItMayBeOnAnUnreachableNode(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		var reachesAll atomic.Bool
+		w.start(newLog(w), true, answeredIf(reachesAll.Load))
+		option := schema.Subscribed(w.signUp("ann").User, w.signUp("bob").User)
+		w.write(store.Mutation{Key: option, Op: store.Put})
+		time.Sleep(time.Hour)
+		w.wantRow("the option", option, true)
+		reachesAll.Store(true)
+		w.waitForReview()
+		w.wantRow("the option of a follow that no node has", option, false)
+	})
 }
 
 func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {

@@ -192,9 +192,7 @@ func (s *Service) claim(ctx context.Context, name, user, key string) (store.Rece
 }
 
 // takeOver takes over an abandoned claim. The succession row lets only one of several concurrent
-// requests through. An account that is being deleted has not abandoned its claim: its credential is
-// kept until fan-out has released the name. Nor has a deleted one, if other servers may know it.
-// Nor has one that is missing from a restored slot: a lost disk may return with it.
+// requests through.
 func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutation) (store.Receipt, error) {
 	confirm := consistency.Majority(ctx)
 	row, err := s.rows.Get(confirm, schema.Name(name))
@@ -209,20 +207,14 @@ func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutatio
 	if s.now().Sub(first.Time.Time()) < abandonedAfter {
 		return store.Receipt{}, taken(name)
 	}
-	account, err := s.rows.GetMany(confirm, []store.Key{
-		schema.User(holder), schema.Credential(holder), schema.FormerName(holder, name), schema.Departed(holder),
-		schema.Restored(schema.User(holder).Slot),
-	})
-	if err != nil {
+	if err := s.requireAbandoned(confirm, name, first); err != nil {
 		return store.Receipt{}, err
 	}
-	bears, err := holdsName(holder, name, account)
-	if err != nil {
-		return store.Receipt{}, err
+	if !s.ownersHaveAll(ctx, schema.User(holder).Slot) {
+		return store.Receipt{}, fmt.Errorf("find the account that has claimed %s: %w", name, store.ErrUnavailable)
 	}
-	mayReturn := !account[0].Exists() && !account[3].Exists() && account[4].Time() > first.Time
-	if bears || mayReturn || account[3].Exists() && s.hasFederated(ctx) {
-		return store.Receipt{}, taken(name)
+	if err := s.requireAbandoned(consistency.Everyone(ctx), name, first); err != nil {
+		return store.Receipt{}, err
 	}
 	claim.Ends = []causal.Dot{first.Dot}
 	claimed, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
@@ -233,6 +225,30 @@ func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutatio
 		return store.Receipt{}, taken(name)
 	}
 	return claimed, err
+}
+
+// requireAbandoned fails unless the rows that it reads show that the account of a claim does not have the name.
+// An account that is being deleted has not abandoned its claim: its credential is
+// kept until fan-out has released the name. Nor has a deleted one, if other servers may know it.
+// Nor has one that is missing from a restored slot: a lost disk may return with it.
+func (s *Service) requireAbandoned(ctx context.Context, name string, claim crdt.Birth) error {
+	holder := string(claim.Value)
+	account, err := s.rows.GetMany(ctx, []store.Key{
+		schema.User(holder), schema.Credential(holder), schema.FormerName(holder, name), schema.Departed(holder),
+		schema.Restored(schema.User(holder).Slot),
+	})
+	if err != nil {
+		return err
+	}
+	bears, err := holdsName(holder, name, account)
+	if err != nil {
+		return err
+	}
+	mayReturn := !account[0].Exists() && !account[3].Exists() && account[4].Time() > claim.Time
+	if bears || mayReturn || account[3].Exists() && s.hasFederated(ctx) {
+		return taken(name)
+	}
+	return nil
 }
 
 // holdsName reports whether an account has the name, or will release it by itself. account holds

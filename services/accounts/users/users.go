@@ -83,6 +83,9 @@ type Config struct {
 	Policy Policy
 	// HasFederated reports whether other servers may know the community's accounts. Nil means that they do not.
 	HasFederated func(context.Context) bool
+	// OwnersHaveAll reports whether no other node, reachable or not, has a write of a slot that its owners lack. Nil
+	// means always.
+	OwnersHaveAll func(context.Context, store.Slot) bool
 	// PublicURL is the site for which passkeys work, and to which verified links lead back. Without it, passkeys work on localhost.
 	PublicURL string
 	// Mail is needed for e-mail addresses and resets.
@@ -123,8 +126,9 @@ type Service struct {
 	countGuess func(context.Context, Guess) (time.Duration, error)
 	signUps    *ratelimit.Limiter
 
-	membersOnly  func() bool
-	hasFederated func(context.Context) bool
+	membersOnly   func() bool
+	hasFederated  func(context.Context) bool
+	ownersHaveAll func(context.Context, store.Slot) bool
 }
 
 // New returns the service. It fails only if a limit in cfg is out of range.
@@ -141,6 +145,9 @@ func New(cfg Config) (*Service, error) {
 	if cfg.MembersOnly == nil {
 		cfg.MembersOnly = func() bool { return false }
 	}
+	if cfg.OwnersHaveAll == nil {
+		cfg.OwnersHaveAll = func(context.Context, store.Slot) bool { return true }
+	}
 	if cfg.HasFederated == nil {
 		cfg.HasFederated = func(context.Context) bool { return false }
 	}
@@ -155,7 +162,8 @@ func New(cfg Config) (*Service, error) {
 	tokens := memo.NewTable(cfg.Cache, "tokens", claims.size)
 	s := &Service{
 		rows: cfg.Rows, now: cfg.Now, earliest: cfg.Earliest, ended: cfg.Ended, membersOnly: cfg.MembersOnly, hasFederated: cfg.HasFederated,
-		secrets: cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"),
+		ownersHaveAll: cfg.OwnersHaveAll,
+		secrets:       cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"),
 		ceremonies: secrets.NewEnvelope[ceremony](cfg.Secrets, "passkey challenges"), publicURL: cfg.PublicURL,
 		policy: cfg.Policy, mail: cfg.Mail, passwords: passwords, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),

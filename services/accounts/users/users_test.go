@@ -246,6 +246,25 @@ func TestAnAbandonedClaimIsTakenOverOnceItIsOld(t *testing.T) {
 	wantKind(t, "a living claim", err, social.Conflict, "username")
 }
 
+func TestANameIsNotTakenFromAnAccountThatMayBeOnAnUnreachableNode(t *testing.T) {
+	t.Parallel()
+	c := &clock{at: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
+	rows := servicetest.New(c.now)
+	rows.Concurrently(schema.Name("ann"), []byte(social.NewID(1, c.now())))
+	c.pass(24 * time.Hour)
+	s, err := users.New(users.Config{
+		Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: rows, Now: c.now, HashCost: cheap,
+		OwnersHaveAll: func(context.Context, store.Slot) bool { return false },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = s.Create(t.Context(), social.NewUser{Username: "ann", Password: "correct horse"})
+	if !errors.Is(err, store.ErrUnavailable) {
+		t.Errorf("got %v, want that it is unavailable", err)
+	}
+}
+
 // barrier lets two sign-ups continue only when both have found a claim abandoned.
 type barrier struct {
 	store.Rows
@@ -254,8 +273,10 @@ type barrier struct {
 
 func (m *barrier) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
 	rows, err := m.Rows.GetMany(ctx, ks)
-	m.both.Done()
-	m.both.Wait()
+	if r := store.RequestOf(ctx); r != nil && r.Consistency == store.Everyone {
+		m.both.Done()
+		m.both.Wait()
+	}
 	return rows, err
 }
 

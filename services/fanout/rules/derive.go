@@ -38,7 +38,10 @@ type derivation struct {
 	wantedCard      func(social.Post) string
 	hasFederated    func(context.Context) (bool, error)
 	hasRelays       func(context.Context) bool
+	ownersHaveAll   func(context.Context, store.Slot) bool
+	allOnOwners     map[store.Partition]bool // its results
 	readerships     *memo.Memo[readership]
+	removedPost     store.Key          // a post whose deletion has been seen
 	tombstones      map[store.Key]bool // author post rows of deleted posts, to be removed later
 	postponed       map[store.Key]bool // rows that returned errPostponed, to be derived again
 	overdue         bool               // the rows have been postponed for MaxPostponement
@@ -46,9 +49,14 @@ type derivation struct {
 
 func (d *derivation) derive(ctx context.Context, keys []store.Key) error {
 	for _, k := range keys {
-		if err := d.one(ctx, k); errors.Is(err, errPostponed) {
-			d.postponed[k] = true
-		} else if err != nil {
+		err := d.one(ctx, k)
+		switch {
+		case errors.Is(err, errPostponed):
+			d.postponed[k], err = true, nil
+		case errors.Is(err, errInDoubt):
+			err = d.add(ctx, doubt(k))
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -158,6 +166,8 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.departure(ctx, k.Sort)
 	case schema.FamilyName:
 		return d.claims(ctx, k, row)
+	case schema.FamilyInDoubt:
+		return d.resume(ctx, k, row)
 	case schema.FamilyFormerName:
 		return d.releaseFormerName(ctx, owner, other)
 	}

@@ -3,7 +3,6 @@ package rules
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"grapevine/crdt"
@@ -102,10 +101,14 @@ var errPostponed = errors.New("the parent row may still arrive")
 const MaxPostponement = 10 * time.Minute
 
 // parentDeleted is like gone, but for a parent row, whose children cannot be derived again once
-// they are removed. It returns errPostponed instead of true while an owner is unreachable, and
-// while the restore that wrote the child may still write the parent.
+// they are removed. It returns errInDoubt instead of true while another node may have the parent, and
+// errPostponed while the restore that wrote the child may still write it.
 func (d *derivation) parentDeleted(parent store.Key, child crdt.Row) (bool, error) {
-	if exists, err := d.parentExists(d.reads, parent); err != nil || exists {
+	keys := []store.Key{parent}
+	if parent.Family == schema.FamilyPost { // a hidden post exists, and its row moves between these keys
+		keys = append(keys, schema.HiddenPost(parent.Sort))
+	}
+	if exists, err := d.anyExists(d.reads, keys); err != nil || exists {
 		return false, err
 	}
 	restored, err := d.restoredAt(parent.Slot)
@@ -115,25 +118,11 @@ func (d *derivation) parentDeleted(parent store.Key, child crdt.Row) (bool, erro
 	if child.Time() < restored && parent.Family != schema.FamilyPost && !d.overdue { // posts are restored first
 		return false, errPostponed
 	}
-	everyone := consistency.Everyone(d.reads)
-	if exists, err := d.parentExists(everyone, parent); err != nil || exists {
-		return false, err
+	exists, err := d.existsAnywhere(keys...)
+	if errors.Is(err, errInDoubt) && parent == d.removedPost {
+		return true, nil
 	}
-	if store.RequestOf(everyone).Missed() && !d.overdue {
-		return false, errPostponed
-	}
-	exists, err := d.parentExists(consistency.Majority(d.reads), parent)
 	return err == nil && !exists, err
-}
-
-// parentExists counts a hidden post as existing. It reads both keys at once, because the row moves between them.
-func (d *derivation) parentExists(ctx context.Context, parent store.Key) (bool, error) {
-	keys := []store.Key{parent}
-	if parent.Family == schema.FamilyPost {
-		keys = append(keys, schema.HiddenPost(parent.Sort))
-	}
-	rows, err := d.rows.GetMany(ctx, keys)
-	return slices.ContainsFunc(rows, crdt.Row.Exists), err
 }
 
 // gone reports whether getFromAnyOwner finds no row.

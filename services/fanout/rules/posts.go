@@ -159,6 +159,7 @@ func (d *derivation) removeTombstone(ctx context.Context, author, id string) err
 // removeLeftovers treats any rows still under a post whose tombstone was removed as late writes. An
 // earlier build, which knows fewer kinds of row, may have removed the tombstone.
 func (d *derivation) removeLeftovers(ctx context.Context, id string) error {
+	d.removedPost = schema.Post(id)
 	for _, family := range schema.Under(schema.FamilyPost) {
 		err := d.each(family, schema.Post(id), func(e store.Entry) error {
 			_, _, err := d.removeIfLate(ctx, e.Key)
@@ -263,6 +264,9 @@ func (d *derivation) edit(ctx context.Context, id, edit string, row crdt.Row) er
 		return err
 	}
 	ms, err := d.revise(id, post)
+	if err == nil {
+		ms, err = d.needed(ms) // most edits change few of these rows
+	}
 	if err != nil {
 		return err
 	}
@@ -337,7 +341,7 @@ func (d *derivation) revise(id string, row crdt.Row) ([]store.Mutation, error) {
 			ms = append(ms, present(schema.Tagged(tag, id), slices.Contains(p.Tags, tag)))
 		}
 	}
-	return d.needed(ms) // most edits change few of these rows
+	return ms, nil
 }
 
 // current returns the links of a post's original text that its current text still has.

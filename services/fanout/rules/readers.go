@@ -112,11 +112,10 @@ func (d *derivation) readerRemoved(ctx context.Context, e store.Entry) error {
 	return d.tellOfDeletion(ctx, e)
 }
 
-// tellOfDeletion sends a new reader the deletion of its post, or of that post's author. It does nothing for other rows,
-// nor if the post is only assumed to be deleted, since a Delete cannot be taken back.
+// tellOfDeletion sends a new reader the deletion of its post, or of that post's author. It does nothing for other rows.
 func (d *derivation) tellOfDeletion(ctx context.Context, e store.Entry) error {
 	r, ok, err := d.newReaderIn(e)
-	if !ok || d.overdue {
+	if !ok {
 		return err
 	}
 	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.Credential(r.author), schema.Departed(r.author)})

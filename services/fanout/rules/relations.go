@@ -23,7 +23,7 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 	user, other, _ := schema.Split(k)
 	isFollow := k.Family == schema.FamilyFollowing || k.Family == schema.FamilyApplied
 	if isFollow && !row.Exists() || row.Exists() && slices.Contains(schema.FollowOptions(user, other), k) {
-		if err := d.endOptions(ctx, user, other); err != nil {
+		if err := d.endOptions(ctx, user, other, isFollow); err != nil {
 			return err
 		}
 	}
@@ -75,8 +75,9 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 }
 
 // endOptions removes the options of a follow if neither it nor a request for it exists. It reads the
-// options first and removes only what it read, so those of a new follow made meanwhile stay.
-func (d *derivation) endOptions(ctx context.Context, user, followee string) error {
+// options first and removes only what it read, so those of a new follow made meanwhile stay. Unless
+// the follow is known to have ended, they may have overtaken it.
+func (d *derivation) endOptions(ctx context.Context, user, followee string, hasEnded bool) error {
 	keys := schema.FollowOptions(user, followee)
 	options, err := d.rows.GetMany(d.reads, keys)
 	if err != nil || !slices.ContainsFunc(options, crdt.Row.Exists) {
@@ -87,6 +88,9 @@ func (d *derivation) endOptions(ctx context.Context, user, followee string) erro
 		if gone, err := d.gone(k); err != nil || !gone {
 			return err
 		}
+	}
+	if !hasEnded && !d.isAllOnOwners(keys[0].Slot) {
+		return errInDoubt
 	}
 	var ms []store.Mutation
 	for i, row := range options {

@@ -27,11 +27,19 @@ func pairOf(k store.Key) (p pair, ok bool) {
 // reviewedWith returns the pair in which a row is reviewed, if any. For the entry of a reply or a
 // mention, the source is its post.
 func reviewedWith(k store.Key) pair {
-	if schema.KindOf(k.Family).NamesActor() {
-		return pair{schema.Post(schema.Other(k)), k}
+	if post, ok := postListedBy(k); ok {
+		return pair{post, k}
 	}
 	p, _ := pairOf(k)
 	return p
+}
+
+// postListedBy returns the post that a row stands for in another slot, for example as a reply or a mention.
+func postListedBy(k store.Key) (store.Key, bool) {
+	if !schema.KindOf(k.Family).NamesActor() {
+		return store.Key{}, false
+	}
+	return schema.Post(schema.Other(k)), true
 }
 
 // matchSource returns the mutation that makes the reverse index row match the source.
@@ -102,18 +110,13 @@ func (s *Set) withoutUnindexed(ctx context.Context, changed []store.Key) []store
 func (s *Set) mismatched(ctx context.Context, items []store.Key) (mismatched []store.Key, ms []store.Mutation, unread []store.Key) {
 	mismatched, _, unread = s.compare(ctx, items)
 	mismatched, ms, unsure := s.compare(consistency.Majority(ctx), mismatched)
-	for i, k := range slices.Backward(mismatched) {
-		if reviewedWith(k).source.Family == schema.FamilyPost && s.postsMayBeLate() {
-			mismatched, ms, unsure = slices.Delete(mismatched, i, i+1), slices.Delete(ms, i, i+1), append(unsure, k)
+	for i, k := range mismatched {
+		if _, ok := postListedBy(k); ok { // no review would restore it, so a majority is not enough
+			ms[i] = doubt(k)
 		}
 	}
 	return mismatched, ms, append(unread, unsure...)
 }
-
-// postsMayBeLate reports whether a post that a majority lacks may still come from another node. Its replies and
-// mentions must then stay, since no review restores them. They do not wait for a whole outage, because they hold
-// back the cursor.
-func (s *Set) postsMayBeLate() bool { return !s.cfg.Steady() && s.cfg.StableFor() < MaxPostponement }
 
 // outdated is the check for edited posts whose hashtags and mentions do not match their text.
 func (s *Set) outdated(ctx context.Context, items []store.Key) (outdated []store.Key, ms []store.Mutation, unread []store.Key) {
@@ -123,7 +126,14 @@ func (s *Set) outdated(ctx context.Context, items []store.Key) (outdated []store
 		if err != nil || !post.Exists() {
 			return nil, err
 		}
-		return d.revise(id, post)
+		ms, err := d.revise(id, post)
+		if err != nil || len(ms) == 0 {
+			return nil, err
+		}
+		if ms, err = d.needed(ms); !s.cfg.Steady() { // a change to these rows may still be on its way
+			return append(ms, doubt(schema.Post(id))), nil
+		}
+		return ms, err
 	}
 	for _, k := range items {
 		id := schema.First(k)

@@ -37,8 +37,9 @@ type Config struct {
 	WantedCard func(social.Post) string
 	// Steady reports whether all members have been reachable for a while. Nil means always.
 	Steady func() bool
-	// StableFor returns the time since reachability last changed. It is required with Steady.
-	StableFor func() time.Duration
+	// OwnersHaveAll reports whether all members have answered, and none but its owners has writes of a slot's
+	// partition that those lack. Nil means always.
+	OwnersHaveAll func(context.Context, store.Slot) bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -57,6 +58,9 @@ func New(cfg Config) *Set {
 	}
 	if cfg.Steady == nil {
 		cfg.Steady = func() bool { return true }
+	}
+	if cfg.OwnersHaveAll == nil {
+		cfg.OwnersHaveAll = func(context.Context, store.Slot) bool { return true }
 	}
 	if cfg.HasFederated == nil {
 		cfg.HasFederated = func(context.Context) (bool, error) { return false, nil }
@@ -119,6 +123,7 @@ func (s *Set) Derive(ctx context.Context, b Batch) (Deferred, error) {
 func (s *Set) derivation(reads context.Context) *derivation {
 	return &derivation{
 		rows: s.cfg.Rows, now: s.cfg.Now, partitionOf: s.cfg.PartitionOf, reads: reads,
+		ownersHaveAll: s.cfg.OwnersHaveAll, allOnOwners: map[store.Partition]bool{},
 		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, tombstones: map[store.Key]bool{}, postponed: map[store.Key]bool{},
 		readerships: s.readerships, operators: s.hooks.known, wantedCard: s.cfg.WantedCard, hasFederated: s.cfg.HasFederated, hasRelays: s.cfg.HasRelays,
 	}

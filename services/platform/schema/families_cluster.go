@@ -11,6 +11,13 @@ var (
 		Origin: from(FamilyCredential), Lifetime: never, Handler: nobody, Indexed: true})
 )
 
+// The rows that fan-out cannot process until an unreachable node has answered.
+var (
+	FamilyInDoubt = family(Kind{Number: 39, Name: "rows in doubt", Key: Parts{label("family"), label("row")},
+		Origin: from(FamilyLike, FamilyReply), Lifetime: never, Handler: leader, Indexed: true, Private: true,
+		Feature: feature(Feature{Name: "keeping likes and edits through any outage", Version: 7, Before: written})})
+)
+
 // The certificate of --acme and the orders for it, encrypted.
 var (
 	FamilyCertificate = family(Kind{Number: 125, Name: "TLS certificates", Key: Parts{label("community"), label("part"), label("scope"), label("number")},

@@ -1,0 +1,71 @@
+package replica
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
+)
+
+// OwnersHaveAll reports whether every earlier write of a slot's partition is on one of its owners, and all of them
+// serve it. Only then does a row that all owners lack exist nowhere: any member may have it as a hint, or as a previous
+// owner. It asks every member, and returns false if one does not answer.
+func (rp *readPath) OwnersHaveAll(ctx context.Context, slot store.Slot) bool {
+	place := rp.placement.Load()
+	if place == nil || !rp.net.reachesAll() || rp.net.membership.Diverged() {
+		return false
+	}
+	p := rp.partitionOf(slot)
+	owners := place.ring.Owners(p)
+	var others []p2p.NodeID
+	for _, m := range place.ring.View().Members() {
+		if (place.members[m.Node] || rp.net.handsOver(m)) && !slices.Contains(owners, m.Node) {
+			others = append(others, m.Node)
+		}
+	}
+	elsewhere, err := rp.writesOn(ctx, others, p, false) // first, since a hint is dropped once the owners have it
+	if err != nil {
+		return false
+	}
+	owned, err := rp.writesOn(ctx, owners, p, true)
+	return err == nil && owned.Covers(elsewhere)
+}
+
+// writesOn returns the writes of a partition that any of some nodes has.
+func (rp *readPath) writesOn(
+	ctx context.Context, nodes []p2p.NodeID, p store.Partition, mustServe bool,
+) (*causal.Vector, error) {
+	ctx, cancel := context.WithTimeout(ctx, readAttempt)
+	defer cancel()
+	var (
+		asking errgroup.Group
+		mu     sync.Mutex
+	)
+	all := causal.NewVector()
+	for _, node := range nodes {
+		asking.Go(func() error {
+			has, serves := rp.partitions[p].snapshot(), rp.copies.serves(p)
+			if node != rp.cfg.Self {
+				answer, err := rp.antiEntropy.exchangeVectors(ctx, node, []store.Partition{p})
+				if err != nil {
+					return err
+				}
+				has, serves = answer.vectors[0], answer.ready(p)
+			}
+			if mustServe && !serves {
+				return wire.ErrNotServing
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all.Merge(has)
+			return nil
+		})
+	}
+	return all, asking.Wait()
+}
