@@ -3,6 +3,7 @@ package crdt
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
@@ -12,7 +13,7 @@ import (
 var ErrMalformed = errors.New("crdt: malformed row")
 
 // Append appends the encoding of r. Equal rows have equal encodings: replicas compare
-// their state byte by byte.
+// their state byte by byte. RemovedAt precedes Removed, as a dot of replica 0, which no write has.
 func (r Row) Append(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(len(r.Births)))
 	for _, birth := range r.Births {
@@ -28,7 +29,11 @@ func (r Row) Append(b []byte) []byte {
 		b = binary.BigEndian.AppendUint64(b, uint64(f.Time))
 		b = appendBytes(b, f.Value)
 	}
-	b = binary.AppendUvarint(b, uint64(len(r.Removed)))
+	if r.RemovedAt == 0 {
+		b = binary.AppendUvarint(b, uint64(len(r.Removed)))
+	} else {
+		b = causal.AppendDot(binary.AppendUvarint(b, uint64(len(r.Removed)+1)), causal.Dot{Seq: uint64(r.RemovedAt)})
+	}
 	for _, d := range r.Removed {
 		b = causal.AppendDot(b, d)
 	}
@@ -56,9 +61,16 @@ func ConsumeRow(b []byte) (Row, []byte, error) {
 		r.Fields = append(r.Fields, Field{ID: d.byte(), Birth: d.dot(), Dot: d.dot(), Time: d.time(), Value: d.bytes()})
 	}
 	for n := d.count(); n > 0 && !d.failed; n-- {
-		r.Removed = append(r.Removed, d.dot())
+		switch dot := d.dot(); {
+		case dot.Replica != 0:
+			r.Removed = append(r.Removed, dot)
+		case dot.Seq != 0 && r.RemovedAt == 0 && r.Removed == nil:
+			r.RemovedAt = hlc.Timestamp(dot.Seq)
+		default:
+			d.fail()
+		}
 	}
-	if d.failed || !r.ordered() {
+	if d.failed || !r.ordered() || slices.ContainsFunc(r.Births, r.ends) {
 		return Row{}, nil, ErrMalformed
 	}
 	return r, d.rest, nil

@@ -14,6 +14,7 @@ type op struct {
 	key   string
 	time  hlc.Timestamp
 	put   bool
+	timed bool         // a removal that also ends the earlier births that it has not seen
 	field uint8        // if not 0, the write is an update of this field
 	birth causal.Dot   // for an update, the birth that it belongs to
 	saw   []causal.Dot // the births that a put or remove ends
@@ -24,10 +25,12 @@ type op struct {
 // its put is in the set and no write in the set has ended it.
 type history map[causal.Dot]op
 
-// ended reports whether a write of the history had seen the birth and ended it.
+// ended reports whether a write of the history had seen the birth and ended it, or is a timed removal
+// that is not earlier.
 func (h history) ended(birth causal.Dot) bool {
+	put, arrived := h[birth]
 	for _, o := range h {
-		if slices.Contains(o.saw, birth) {
+		if slices.Contains(o.saw, birth) || arrived && o.timed && o.key == put.key && o.time >= put.time {
 			return true
 		}
 	}
@@ -54,6 +57,9 @@ func (h history) row(key string) crdt.Row {
 		r.Births = append(r.Births, crdt.Birth{Dot: dot, Time: h[dot].time, Value: h[dot].value})
 	}
 	for _, o := range h {
+		if o.key == key && o.timed {
+			r.RemovedAt = max(r.RemovedAt, o.time)
+		}
 		if o.key == key && o.field != 0 && !h.ended(o.birth) && h.latest(o) {
 			r.Fields = append(r.Fields, crdt.Field{ID: o.field, Birth: o.birth, Dot: o.dot, Time: o.time, Value: o.value})
 		}

@@ -18,16 +18,17 @@ func Merge(local Row, mine causal.Context, remote Row, theirs causal.Context) Ro
 	knowsLocal := func(d causal.Dot) bool { return mine.Contains(d) || local.hasRemoved(d) }
 	knowsRemote := func(d causal.Dot) bool { return theirs.Contains(d) || remote.hasRemoved(d) }
 
-	var out Row
+	out := Row{RemovedAt: max(local.RemovedAt, remote.RemovedAt)}
 	union(local.Births, remote.Births,
 		func(a, b Birth) int { return a.Dot.Compare(b.Dot) },
 		func(b Birth, inLocal, inRemote bool) {
-			if (inLocal || !knowsLocal(b.Dot)) && (inRemote || !knowsRemote(b.Dot)) {
+			if (inLocal || !knowsLocal(b.Dot)) && (inRemote || !knowsRemote(b.Dot)) && !out.ends(b) {
 				out.Births = append(out.Births, b)
 			}
 		})
 	lives := func(birth causal.Dot) bool {
-		return out.hasBirth(birth) || (!knowsLocal(birth) && !knowsRemote(birth))
+		hasArrived := knowsLocal(birth) || knowsRemote(birth) || local.hasBirth(birth) || remote.hasBirth(birth)
+		return out.hasBirth(birth) || !hasArrived
 	}
 	out.Fields = mergeFields(local.Fields, remote.Fields, lives)
 	union(local.Removed, remote.Removed, causal.Dot.Compare,

@@ -74,10 +74,14 @@ func (w *world) write(t *rapid.T) {
 		time: hlc.Timestamp(rapid.IntRange(1, 4).Draw(t, "time")),
 	}}
 	c.value = []byte(c.dot.String())
-	switch what := rapid.SampledFrom([]string{"put", "update", "remove"}).Draw(t, "what"); {
+	switch what := rapid.SampledFrom([]string{"put", "update", "remove", "timed"}).Draw(t, "what"); {
 	case what == "put":
 		c.put, c.saw = true, shown(row)
 		c.row = row.Put(c.dot, c.time, c.value)
+		c.time = max(c.time, row.RemovedAt+1) // a put is later than the removal that its writer sees
+	case what == "timed":
+		c.timed, c.saw = true, shown(row)
+		c.row = row.RemoveAt(c.time)
 	case !row.Exists():
 		return
 	case what == "update":
@@ -204,5 +208,5 @@ func show(r crdt.Row) string {
 	for _, d := range r.Removed {
 		s += fmt.Sprintf(" %d:%d", d.Replica, d.Seq)
 	}
-	return s
+	return s + fmt.Sprint(", removed at ", r.RemovedAt)
 }

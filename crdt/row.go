@@ -12,6 +12,10 @@
 // one side lacks was removed there if that side's causal context contains the birth's dot, and has
 // not arrived yet otherwise. Only a removal that arrives before the birth it ends is recorded, in
 // Removed, until the birth's dot arrives.
+//
+// A removal can also record its time, in RemovedAt. It then ends every earlier birth, seen or not, so
+// that the later action wins (the last-writer-wins element set of the same paper). That is a tombstone,
+// which its store must expire.
 package crdt
 
 import (
@@ -70,6 +74,8 @@ type Row struct {
 	Births  []Birth      // ascending by dot
 	Fields  []Field      // ascending by ID, then birth
 	Removed []causal.Dot // ascending
+	// RemovedAt is the time of the latest RemoveAt, or 0. All births are later.
+	RemovedAt hlc.Timestamp
 }
 
 // Exists reports whether the row is visible to readers.
@@ -77,7 +83,7 @@ func (r Row) Exists() bool { return len(r.Births) > 0 }
 
 // IsZero reports whether the row is empty and need not be stored.
 func (r Row) IsZero() bool {
-	return len(r.Births) == 0 && len(r.Fields) == 0 && len(r.Removed) == 0
+	return len(r.Births) == 0 && len(r.Fields) == 0 && len(r.Removed) == 0 && r.RemovedAt == 0
 }
 
 // First returns the earliest birth. If several nodes claimed a unique name, this is the
@@ -121,13 +127,17 @@ func (r Row) Time() hlc.Timestamp {
 	return t
 }
 
-// Put returns the change that creates a birth with dot d and ends all births of r.
+// Put returns the change that creates a birth with dot d and ends all births of r. The birth's time is at
+// least t and later than RemovedAt, so that a writer whose clock lags does not lose to a removal that it has seen.
 func (r Row) Put(d causal.Dot, t hlc.Timestamp, value []byte) Row {
-	return Row{Births: []Birth{{Dot: d, Time: t, Value: value}}, Removed: r.births()}
+	return Row{Births: []Birth{{Dot: d, Time: max(t, r.RemovedAt+1), Value: value}}, Removed: r.births()}
 }
 
 // Remove returns the change that ends all births of r, or the zero Row if there are none.
 func (r Row) Remove() Row { return Row{Removed: r.births()} }
+
+// RemoveAt returns the change that ends all births of r, and any other that is not later than t.
+func (r Row) RemoveAt(t hlc.Timestamp) Row { return Row{Removed: r.births(), RemovedAt: t} }
 
 // RemovingOnly returns the change r with Removed restricted to the given births.
 func (r Row) RemovingOnly(births []causal.Dot) Row {
@@ -161,6 +171,9 @@ func (r Row) births() []causal.Dot {
 	}
 	return dots
 }
+
+// ends reports whether RemovedAt ends a birth.
+func (r Row) ends(b Birth) bool { return r.RemovedAt != 0 && b.Time <= r.RemovedAt }
 
 func (r Row) hasBirth(d causal.Dot) bool {
 	_, found := slices.BinarySearchFunc(r.Births, d, func(b Birth, d causal.Dot) int { return b.Dot.Compare(d) })

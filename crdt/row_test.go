@@ -85,6 +85,21 @@ func TestConcurrentPutSurvivesRemove(t *testing.T) {
 	}
 }
 
+func TestTheLaterOfAPutAndATimedRemovalWinsInEitherOrder(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ put, removal hlc.Timestamp }{{early, late}, {late, early}, {late, late}} {
+		put, removal := crdt.Row{}.Put(dot(1, 1), c.put, nil), crdt.Row{}.RemoveAt(c.removal)
+		a, b := newSite(), newSite()
+		a.apply(dot(1, 1), put)
+		a.apply(dot(2, 1), removal)
+		b.apply(dot(2, 1), removal)
+		b.apply(dot(1, 1), put)
+		if a.row.Exists() != (c.put > c.removal) || !bytes.Equal(a.row.Append(nil), b.row.Append(nil)) {
+			t.Errorf("%+v: got %s and %s", c, show(a.row), show(b.row))
+		}
+	}
+}
+
 func TestUpdateOverridesSeenValueDespiteClockSkew(t *testing.T) {
 	born := crdt.Row{}.Put(dot(1, 1), early, nil)
 	seen := crdt.Merge(born, causal.Nothing{}, born.Update(dot(1, 2), late, 7, []byte("seen")), causal.Nothing{})
