@@ -1,6 +1,9 @@
 package store
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // Defaults says how many owners the reads and writes of a family involve, so that callers need not.
 // The zero value reads from one owner, and waits for the copies that the Request asks for.
@@ -9,7 +12,14 @@ type Defaults struct {
 	Sync  Sync
 	// Essential rows are accepted on a full disk, like writes that do not enlarge the rows.
 	Essential bool
+	// Switched rows are put and removed again under one key, and the later action wins: a Remove also ends the
+	// earlier puts that its coordinator has not seen. Its time is kept for RemovalsLast.
+	Switched bool
 }
+
+// RemovalsLast is how long the time of a removal is kept at least. A put that takes longer to reach the owners
+// of a Switched row is dropped, since it may have been removed meanwhile.
+const RemovalsLast = 30 * 24 * time.Hour
 
 // Reads says when a read with consistency One asks a majority of the owners instead. If no majority is
 // reachable, one owner answers. It does not apply to ScanIndex.

@@ -11,6 +11,8 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/crdt/hlc"
+	"grapevine/store/fault"
 )
 
 // Slots is the size of the ring.
@@ -107,7 +109,8 @@ const (
 	// Update writes Fields under the row's latest birth; it does nothing to a row
 	// that does not exist.
 	Update
-	// Remove ends all births of the row that the coordinator sees.
+	// Remove ends all births of the row that the coordinator sees. In a family that is Defaults.Switched,
+	// it also ends the earlier ones that the coordinator does not see.
 	Remove
 )
 
@@ -139,6 +142,33 @@ type Mutation struct {
 	Value  []byte
 	Fields []FieldValue
 	Ends   []causal.Dot
+	// OnlySeen exempts a Remove from Defaults.Switched, as Ends does. It is for removals whose time says nothing
+	// about anybody's wishes, such as cleanup.
+	OnlySeen bool `cbor:",omitempty"`
+}
+
+// Change returns the change that m makes to a row, in a write with the given dot and time. It ignores If.
+func (m *Mutation) Change(row crdt.Row, family Defaults, dot causal.Dot, now hlc.Timestamp) (change crdt.Row) {
+	switch m.Op {
+	case Put:
+		change = row.Put(dot, now, m.Value)
+		for _, f := range m.Fields {
+			change.Fields = append(change.Fields, crdt.Field{ID: f.ID, Birth: dot, Dot: dot, Time: now, Value: f.Value})
+		}
+	case Update:
+		for _, f := range m.Fields {
+			change.Fields = append(change.Fields, row.Update(dot, now, f.ID, f.Value).Fields...)
+		}
+	case Remove:
+		if family.Switched && m.Ends == nil && !m.OnlySeen && !fault.AddWins.IsOn() {
+			return row.RemoveAt(now)
+		}
+		change = row.Remove()
+	}
+	if m.Ends != nil {
+		return change.RemovingOnly(m.Ends)
+	}
+	return change
 }
 
 // Write is a set of mutations in one partition, applied atomically. The partition's coordinator

@@ -7,6 +7,9 @@ type Name string
 
 // The faults.
 const (
+	// In store.
+	AddWins Name = "add-wins" // a removal ends only the births that its coordinator has seen
+
 	// In store/blocks.
 	AckWithoutBlock Name = "ack-without-block" // a block is acknowledged but not stored
 	SkipBlockCopies Name = "skip-block-copies" // an owner does not fetch its missing blocks

@@ -53,6 +53,8 @@ type cluster struct {
 	// derives, if not nil, replaces the indexes of nodes that start. Until unused is cleared, none reads them.
 	derives *index.Set
 	unused  atomic.Bool
+	// ahead is added to the time of all nodes.
+	ahead atomic.Int64
 	// public is Config.Public for nodes that start.
 	public func(store.Family, crdt.Row) bool
 }
@@ -171,6 +173,7 @@ func (c *cluster) start(id p2p.NodeID) *node {
 				(*told)(id, rows)
 			}
 		},
+		Now: func() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) },
 		Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

@@ -14,6 +14,7 @@ const (
 	confirming store.Family = 200 + iota
 	preferring
 	syncing
+	switched
 )
 
 const exemptField = 2
@@ -24,6 +25,8 @@ func defaults(f store.Family) (d store.Defaults) {
 		d.Reads = store.ConfirmMiss
 	case preferring:
 		d.Reads = store.PreferMajority
+	case switched:
+		d.Switched = true
 	case syncing:
 		d.Sync = store.Sync{Update: true, Remove: true, Except: []uint8{exemptField}}
 	}

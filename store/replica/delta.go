@@ -49,7 +49,7 @@ func (d *delta) append(b []byte, keys *wire.KeyList) []byte {
 const rowFollows, rowRepeats, containerFollows = 0, 1, 2
 
 // touched is the per-row part of an entry in the log of dots: the row's key and the births that the
-// write ended in it.
+// write ended in it. A write that only set the row's RemovedAt lists its own dot there.
 type touched struct {
 	key   store.Key
 	ended []causal.Dot
@@ -59,12 +59,45 @@ type touched struct {
 // that the keys are distinct.
 func (d *delta) touched(rows []touched) []touched {
 	for _, e := range d.rows {
-		rows = append(rows, touched{e.Key, e.Row.Removed})
+		ended := e.Row.Removed
+		if e.Row.RemovedAt != 0 && len(ended) == 0 {
+			ended = []causal.Dot{d.dot}
+		}
+		rows = append(rows, touched{e.Key, ended})
 	}
 	for _, e := range d.containers {
 		rows = append(rows, touched{key: e.Key})
 	}
 	return rows
+}
+
+// loggedDot is an entry of the log of dots.
+type loggedDot struct {
+	dot     causal.Dot
+	touched []touched
+	// switchedOnAt is the time of the write if it put a Switched row, and otherwise 0.
+	switchedOnAt hlc.Timestamp
+}
+
+// append encodes the entry without its dot. Earlier releases neither write nor read the time.
+func (d loggedDot) append(b []byte, keys *wire.KeyList) []byte {
+	if b = appendTouched(b, keys, d.touched); d.switchedOnAt == 0 {
+		return b
+	}
+	return binary.BigEndian.AppendUint64(b, uint64(d.switchedOnAt))
+}
+
+func decodeLoggedDot(dot causal.Dot, b []byte, keys *wire.KeyList) (loggedDot, error) {
+	d := loggedDot{dot: dot}
+	rest, err := eachTouched(b, func(key []byte, ended []causal.Dot) error {
+		k, _, err := keys.Consume(key)
+		d.touched = append(d.touched, touched{k, ended})
+		return err
+	})
+	if len(rest) >= 8 {
+		d.switchedOnAt = hlc.Timestamp(binary.BigEndian.Uint64(rest))
+	}
+	return d, err
 }
 
 func appendTouched(b []byte, keys *wire.KeyList, rows []touched) []byte {
@@ -79,43 +112,39 @@ func appendTouched(b []byte, keys *wire.KeyList, rows []touched) []byte {
 	return b
 }
 
-func consumeTouched(b []byte, keys *wire.KeyList) (rows []touched, err error) {
-	err = eachTouched(b, func(key []byte, ended []causal.Dot) error {
-		k, _, err := keys.Consume(key)
-		rows = append(rows, touched{k, ended})
-		return err
-	})
-	return rows, err
+func consumeTouched(b []byte, keys *wire.KeyList) ([]touched, error) {
+	d, err := decodeLoggedDot(causal.Dot{}, b, keys)
+	return d.touched, err
 }
 
 // eachTouched visits the rows of a log entry, whose keys it leaves encoded.
-func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot) error) error {
+func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot) error) (rest []byte, _ error) {
 	count, b, err := wire.ConsumeCount(b)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for range count {
 		key := b
 		if _, _, _, b, err = wire.CutKey(b); err != nil {
-			return err
+			return nil, err
 		}
 		var n int
 		if n, b, err = wire.ConsumeCount(b); err != nil {
-			return err
+			return nil, err
 		}
 		var ended []causal.Dot
 		for range n {
 			var d causal.Dot
 			if d, b, err = causal.ConsumeDot(b); err != nil {
-				return err
+				return nil, err
 			}
 			ended = append(ended, d)
 		}
 		if err := visit(key, ended); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return b, nil
 }
 
 // deltas decodes the deltas of a batch.

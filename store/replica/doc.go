@@ -25,6 +25,7 @@
 //	catchup.go              when a copy may serve reads
 //	hints.go, drop.go       copies that are kept for their owners
 //	stability.go            pruning the log of dots
+//	removals.go             how long the time of a removal is kept, and puts that come later than that
 //	incarnation.go          restored and copied disks
 //	changes.go              the change log
 //	legacy.go               older releases' data

@@ -30,11 +30,12 @@ type engineBatch struct {
 	out      store.Batch
 	bytes    []byte // backing memory for most keys and values of out
 	changes  []store.Change
-	stale    []store.Key // keys of the rows that are changed or deleted
-	touched  []touched   // by the last delta
-	named    []*staged   // rows of the last write or delta
-	staged   int         // estimated bytes of staged rows
-	growth   int         // the bytes by which it enlarges the rows, as far as those may not use the engine's reserve
+	defeated []store.Change // follow changes: see noteDefeated
+	stale    []store.Key    // keys of the rows that are changed or deleted
+	touched  []touched      // by the last delta
+	named    []*staged      // rows of the last write or delta
+	staged   int            // estimated bytes of staged rows
+	growth   int            // the bytes by which it enlarges the rows, as far as those may not use the engine's reserve
 	clock    hlc.Timestamp
 	identity identity
 	then     []func() // called once the batch is durable
@@ -54,6 +55,7 @@ type staged struct {
 	stored  crdt.Row // before the engine batch
 	size    int      // of the entry in the engine, 0 if there is none
 	existed bool     // it was visible to readers before
+	shown   bool     // it has existed at some point of the engine batch
 	marked  bool     // its Removed was not empty before
 	dirty   bool
 	emitted bool // it is in the change stream
@@ -241,7 +243,7 @@ func (eb *engineBatch) mergeInto(r *staged, mine causal.Context, remote crdt.Row
 	}
 	ended := eb.peek(eb.ap.partitionOf(r.key.Slot)).snapshot.withEnded(r.key, r.row, remote)
 	r.row = crdt.Merge(ended, mine, remote, theirs)
-	r.dirty = true
+	r.dirty, r.shown = true, r.shown || r.existed || r.row.Exists()
 	eb.staged += valueBytes(remote) + 3*len(r.key.Sort) + 192
 }
 
@@ -283,7 +285,7 @@ func (eb *engineBatch) coordinate(l *localWrite) (delta, error) {
 	if !l.until.IsZero() && time.Now().After(l.until) { // after the timestamp, which thus precedes those of later requests
 		return delta{}, errExpired
 	}
-	changed := d.change(eb.named, w.Mutations)
+	changed := eb.change(&d, eb.named, w.Mutations)
 	if len(changed) == 0 {
 		return emptyDelta(p, eb.named), nil
 	}
@@ -310,47 +312,25 @@ func emptyDelta(p store.Partition, rows []*staged) delta {
 	return delta{partition: p, dot: newest.Dot}
 }
 
-// change adds the effects of mutations on their rows to the delta. It returns the affected rows,
+// change adds the effects of mutations on their rows to a delta. It returns the affected rows,
 // reusing the memory of rows.
-func (d *delta) change(rows []*staged, ms []store.Mutation) (changed []*staged) {
+func (eb *engineBatch) change(d *delta, rows []*staged, ms []store.Mutation) (changed []*staged) {
 	d.rows, changed = make([]store.Entry, 0, len(ms)), rows[:0]
 	var bare crdt.Row // all new rows without a value are identical
 	for i, r := range rows {
 		m, change := &ms[i], bare
-		isBare := m.Op == store.Put && len(m.Value)+len(m.Fields) == 0 && !r.row.Exists()
+		isBare := m.Op == store.Put && len(m.Value)+len(m.Fields) == 0 && r.row.IsZero()
 		if !isBare || bare.IsZero() {
-			change = changeOf(r.row, m, d.dot, d.time)
+			change = m.Change(r.row, eb.ap.cfg.Defaults(m.Key.Family), d.dot, d.time)
 		}
 		if isBare {
 			bare = change
-		}
-		if m.Ends != nil {
-			change = change.RemovingOnly(m.Ends)
 		}
 		if !change.IsZero() {
 			d.rows, changed = append(d.rows, store.Entry{Key: m.Key, Row: change}), append(changed, r)
 		}
 	}
 	return changed
-}
-
-func changeOf(row crdt.Row, m *store.Mutation, dot causal.Dot, now hlc.Timestamp) crdt.Row {
-	switch m.Op {
-	case store.Remove:
-		return row.Remove()
-	case store.Put:
-		change := row.Put(dot, now, m.Value)
-		for _, f := range m.Fields {
-			change.Fields = append(change.Fields, crdt.Field{ID: f.ID, Birth: dot, Dot: dot, Time: now, Value: f.Value})
-		}
-		return change
-	default:
-		var change crdt.Row
-		for _, f := range m.Fields {
-			change.Fields = append(change.Fields, row.Update(dot, now, f.ID, f.Value).Fields...)
-		}
-		return change
-	}
 }
 
 // nextDot returns the dot of this node's next write to a partition. If it is not proven that the
@@ -397,7 +377,7 @@ func (eb *engineBatch) applyTo(rows []*staged, d *delta) {
 		eb.mergeInto(r, ctx, d.rows[i].Row, causal.Nothing{})
 	}
 	eb.touched = d.touched(eb.touched[:0])
-	eb.enter(d.partition, d.dot, eb.touched, len(d.rows))
+	eb.enter(d.partition, loggedDot{d.dot, eb.touched, eb.switchedOnAt(d)}, len(d.rows))
 }
 
 // applyPage merges the rows that an owner sent for the dots that this node missed. It
@@ -421,8 +401,12 @@ func (eb *engineBatch) applyPage(pg *page) error {
 		}
 	}
 	for _, d := range pg.dots {
-		if d.rest == 0 && !ctx.Contains(d.dot) {
-			eb.enter(pg.partition, d.dot, d.touched, len(d.touched))
+		if d.rest > 0 || ctx.Contains(d.dot) {
+			continue
+		}
+		eb.enter(pg.partition, d.loggedDot, len(d.touched))
+		if err := eb.undoIfTooLate(pg.partition, d.loggedDot); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -430,15 +414,18 @@ func (eb *engineBatch) applyPage(pg *page) error {
 
 // enter adds a dot to the context, the log of dots and the change log. The change log gets only the first changed
 // rows, since the rest are containers.
-func (eb *engineBatch) enter(p store.Partition, d causal.Dot, rows []touched, changed int) {
-	of, keys := eb.part(p), make([]store.Key, changed)
-	for i, r := range rows[:changed] {
-		keys[i], of.ends = r.key, of.ends || len(r.ended) > 0
+func (eb *engineBatch) enter(p store.Partition, d loggedDot, changed int) {
+	of, keys := eb.part(p), make([]store.Key, 0, changed)
+	for _, r := range d.touched[:changed] {
+		if of.ends = of.ends || len(r.ended) > 0; !eb.removesNothing(d, r) {
+			keys = append(keys, r.key)
+		}
 	}
-	of.adding.Add(d)
+	of.adding.Add(d.dot)
 	of.statsDelta.logged++
-	eb.out.Put(eb.keep(appendDotKey(eb.bytes, p, d)), eb.keep(appendTouched(eb.bytes, wire.Packed(), rows)))
-	eb.logWrite(p, d, keys)
+	eb.out.Put(eb.keep(appendDotKey(eb.bytes, p, d.dot)), eb.keep(d.append(eb.bytes, wire.Packed())))
+	eb.logWrite(p, d.dot, keys)
+	eb.noteDefeated(p, d)
 }
 
 // finish adds the operations for all staged rows to the batch. Changes are numbered from
@@ -455,7 +442,7 @@ func (eb *engineBatch) finish(after uint64) error {
 			eb.put(r.key, r)
 		}
 	}
-	if len(eb.changes) > 0 {
+	if eb.changes = append(eb.changes, eb.defeated...); len(eb.changes) > 0 {
 		for i := range eb.changes {
 			after++
 			eb.changes[i].Seq = after
@@ -484,6 +471,7 @@ func (eb *engineBatch) put(k store.Key, r *staged) {
 	of := eb.part(eb.ap.partitionOf(k.Slot))
 	change := &of.statsDelta
 	r.row = r.row.Settle(&of.seenBy)
+	eb.ap.partitions[eb.ap.partitionOf(k.Slot)].noteRemoval(r.row.RemovedAt)
 	size := 0
 	switch key := eb.keep(append(dataPrefix(eb.bytes, k.Slot, k.Family), k.Sort...)); {
 	case !r.row.IsZero():

@@ -167,16 +167,16 @@ func readPage(p store.Partition, reply fetchReply, partitionOf func(store.Slot) 
 		if err != nil || !pg.theirs.Contains(dot) {
 			return nil, wire.ErrMalformed
 		}
-		rows, err := consumeTouched(rest, new(wire.KeyList))
+		logged, err := decodeLoggedDot(dot, rest, new(wire.KeyList))
 		if err != nil {
 			return nil, err
 		}
-		for _, r := range rows {
+		for _, r := range logged.touched {
 			if partitionOf(r.key.Slot) != p {
 				return nil, wire.ErrMalformed
 			}
 		}
-		pg.dots = append(pg.dots, pageDot{dot: dot, touched: rows})
+		pg.dots = append(pg.dots, pageDot{loggedDot: logged})
 		pg.bytes += int64(len(b))
 	}
 	return pg, nil
@@ -274,18 +274,18 @@ func (b *pageBuilder) addRange(snapshot store.Snapshot, replica causal.Replica, 
 	return err
 }
 
-func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, logged []byte) error {
-	rows, err := consumeTouched(logged, wire.Packed())
+func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, value []byte) error {
+	logged, err := decodeLoggedDot(dot, value, wire.Packed())
 	if err != nil {
 		return err
 	}
 	size := 0
-	for i, r := range rows {
+	for i, r := range logged.touched {
 		if i < b.skip || b.sent[r.key] {
 			continue
 		}
 		if b.splits && size > store.MaxWrite { // more than maxPage, so this dot ends the page
-			b.reply.Rest = len(rows) - i
+			b.reply.Rest = len(logged.touched) - i
 			break
 		}
 		row, _, err := readRow(snapshot, r.key)
@@ -298,7 +298,7 @@ func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, logged []b
 		b.bytes += len(encoded) + wire.RowOverhead
 		size += len(encoded)
 	}
-	entry := appendTouched(causal.AppendDot(nil, dot), new(wire.KeyList), rows)
+	entry := logged.append(causal.AppendDot(nil, dot), new(wire.KeyList))
 	b.bytes += 2*len(entry) + dotOverhead // in the log of dots and in the change log
 	b.reply.Dots = append(b.reply.Dots, entry)
 	return nil

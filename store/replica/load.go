@@ -86,6 +86,7 @@ func (ap *applier) loadRows(snapshot store.Snapshot, pl *placement, partitions [
 		if err != nil {
 			return fmt.Errorf("row %x: %w", key, err)
 		}
+		p.noteRemoval(row.RemovedAt)
 		p.stats.add(stats{rows: 1, marks: one(len(row.Removed) > 0), bytes: int64(len(key) + len(value))})
 		return nil
 	})

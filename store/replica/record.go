@@ -7,6 +7,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"grapevine/crdt/causal"
+	"grapevine/crdt/hlc"
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
 )
@@ -35,6 +36,8 @@ type record struct {
 	// inherited has the dots that previous owners have processed or passed on (inherit.go). It is
 	// empty once the copy is complete.
 	inherited *causal.Vector
+	// forgotten is the time before which removals may have been forgotten (removals.go).
+	forgotten hlc.Timestamp
 }
 
 // snapshotProgress is the progress of a snapshot that is being copied to this node.
@@ -75,13 +78,14 @@ type wireRecord struct {
 	Inherited []byte        `cbor:"9,keyasint,omitempty"`
 	HadHints  bool          `cbor:"10,keyasint,omitempty"`
 	Overdue   []byte        `cbor:"11,keyasint,omitempty"`
+	Forgotten hlc.Timestamp `cbor:"12,keyasint,omitempty"`
 }
 
 func (r *record) encode() []byte {
 	w := wireRecord{
 		Base: r.base.Append(nil), Last: causal.AppendDot(nil, r.last),
 		Complete: r.complete, Dropping: r.dropping, Hinted: r.hinted, HadHints: r.hadHints,
-		Overdue: r.overdue.encode(),
+		Overdue: r.overdue.encode(), Forgotten: r.forgotten,
 	}
 	if sn := r.snapshot; sn != nil {
 		w.Stable, w.Phase, w.After = sn.stable.Append(nil), sn.phase, sn.after
@@ -98,6 +102,7 @@ func decodeRecord(b []byte) (*record, error) {
 		return nil, fmt.Errorf("record of a partition: %w", err)
 	}
 	r := &record{complete: w.Complete, dropping: w.Dropping, hinted: w.Hinted, hadHints: w.HadHints, inherited: causal.NewVector()}
+	r.forgotten = w.Forgotten
 	var err error
 	if r.base, _, err = causal.ConsumeVector(w.Base); err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/fault"
@@ -31,6 +32,8 @@ type snapshotReply struct {
 	Rows    [][]byte `cbor:"3,keyasint"`           // key, row
 	Last    []byte   `cbor:"4,keyasint"`           // the page covers all keys up to this one; empty for all
 	Overdue []byte   `cbor:"5,keyasint,omitempty"` // that of the sender's record
+	// Forgotten is that of the sender's record too.
+	Forgotten hlc.Timestamp `cbor:"6,keyasint,omitempty"`
 }
 
 // handleSnapshot collects a page. Like handleFetch, it reads the context before the rows.
@@ -41,7 +44,7 @@ func (ae *antiEntropy) handleSnapshot(_ context.Context, _ p2p.NodeID, request s
 	p := ae.partitions[request.Partition]
 	rec := p.record()
 	mine, generation := p.context()
-	reply := snapshotReply{Context: mine.Append(nil), Overdue: rec.overdue.encode()}
+	reply := snapshotReply{Context: mine.Append(nil), Overdue: rec.overdue.encode(), Forgotten: rec.forgotten}
 	if len(request.Stable) > 0 {
 		stable, _, err := causal.ConsumeVector(request.Stable)
 		if err != nil {
@@ -129,6 +132,7 @@ func (ae *antiEntropy) snapshotPage(
 // readSnapshotPage decodes a page and checks that it answers the request.
 func (ae *antiEntropy) readSnapshotPage(request snapshotRequest, reply snapshotReply) (*snapshotPage, error) {
 	w := &snapshotPage{partition: request.Partition, after: request.After, last: reply.Last, done: make(chan error, 1)}
+	w.forgotten = reply.Forgotten
 	var err error
 	if w.theirs, _, err = causal.ConsumeVector(reply.Context); err != nil {
 		return nil, err
@@ -176,6 +180,7 @@ type snapshotPage struct {
 	last      []byte // and ends with this one; empty for the end of the partition
 	rows      []store.Entry
 	overdue   overdue
+	forgotten hlc.Timestamp
 	bytes     int64
 	rowsOnly  bool   // for a repair, which merges rows and nothing else
 	reached   []byte // set by the work: all keys up to this one are done; empty for all
@@ -263,6 +268,9 @@ func (w *snapshotPage) refused(eb *engineBatch) error {
 func (w *snapshotPage) progress(eb *engineBatch, done []byte) {
 	rec := eb.record(w.partition)
 	rec.snapshot = &snapshotProgress{stable: w.stable, after: done}
+	if !rec.complete { // any other copy still has its own removals, and may lack puts from before that time
+		rec.forgotten = max(rec.forgotten, w.forgotten)
+	}
 	if len(done) == 0 {
 		rec.snapshot.phase = settling
 		rec.base.Merge(w.stable)

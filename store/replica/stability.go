@@ -237,7 +237,7 @@ func (w *pruneWork) read(eb *engineBatch, entries []logEntry, replica causal.Rep
 			return false
 		}
 		e := logEntry{dot: dot}
-		failed = eachTouched(value, func(_ []byte, ended []causal.Dot) error {
+		_, failed = eachTouched(value, func(_ []byte, ended []causal.Dot) error {
 			e.ended = append(e.ended, ended...)
 			return nil
 		})

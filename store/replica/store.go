@@ -176,6 +176,7 @@ func (s *Store) start() {
 	s.done.Go(s.ringMember.runMembership)
 	s.done.Go(s.writePath.runProof)
 	s.done.Go(s.antiEntropy.runMaintenance)
+	s.done.Go(s.antiEntropy.runForgetting)
 	s.done.Go(s.localCopies.runHeartbeat)
 	s.done.Go(s.changeStream.runWatermarks)
 	s.done.Go(s.applier.runIndexBuild)

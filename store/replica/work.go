@@ -161,8 +161,7 @@ type page struct {
 
 // pageDot is one dot of a page and the rows that it touched.
 type pageDot struct {
-	dot     causal.Dot
-	touched []touched
+	loggedDot
 	// skip is how many of the touched rows came in earlier pages, and rest how many come in later
 	// ones. The dot is applied with its last row.
 	skip, rest int

@@ -118,25 +118,7 @@ func (s *Store) changesOf(w store.Write, dot causal.Dot) map[store.Key]crdt.Row 
 	now := s.clock.Now()
 	changes := map[store.Key]crdt.Row{}
 	for _, m := range w.Mutations {
-		row := s.rows[m.Key]
-		var change crdt.Row
-		switch m.Op {
-		case store.Put:
-			change = row.Put(dot, now, m.Value)
-			for _, f := range m.Fields {
-				change.Fields = append(change.Fields, crdt.Field{ID: f.ID, Birth: dot, Dot: dot, Time: now, Value: f.Value})
-			}
-		case store.Remove:
-			change = row.Remove()
-		case store.Update:
-			for _, f := range m.Fields {
-				change.Fields = append(change.Fields, row.Update(dot, now, f.ID, f.Value).Fields...)
-			}
-		}
-		if m.Ends != nil {
-			change = change.RemovingOnly(m.Ends)
-		}
-		if !change.IsZero() {
+		if change := m.Change(s.rows[m.Key], schema.Defaults(m.Key.Family), dot, now); !change.IsZero() {
 			changes[m.Key] = change
 		}
 	}
@@ -165,23 +147,25 @@ func (s *Store) apply(dot causal.Dot, changes map[store.Key]crdt.Row) {
 		}
 	}
 	derive(-1)
+	stale, p := slices.Clone(keys), PartitionOf(keys[0].Slot)
+	removesNothing := func(k store.Key) bool { return changes[k].RemovedAt != 0 && !s.rows[k].Exists() }
+	logged := slices.DeleteFunc(slices.Clone(keys), removesNothing)
 	for k, change := range changes {
 		s.set(k, crdt.Merge(s.rows[k], s.seen, change, causal.Nothing{}))
 	}
 	derive(1)
-	stale := slices.Clone(keys)
 	for _, change := range derived.Net() {
 		s.set(change.Key, change.Apply(s.rows[change.Key]))
 		stale = append(stale, change.Key)
 	}
 	s.seen.Add(dot)
 	s.seq++
-	s.changes = append(s.changes, store.Change{Seq: s.seq, Partition: PartitionOf(keys[0].Slot), Dot: dot, Keys: keys})
+	s.changes = append(s.changes, store.Change{Seq: s.seq, Partition: p, Dot: dot, Keys: logged})
 	for _, invalidate := range s.invalidate {
 		invalidate(stale)
 	}
-	e := store.Event{Partition: PartitionOf(keys[0].Slot), Dot: dot}
-	for _, k := range keys {
+	e := store.Event{Partition: p, Dot: dot}
+	for _, k := range logged {
 		if prefix, how := schema.Publication(k); how == store.Published {
 			e.Rows = append(e.Rows, store.Entry{Key: k, Row: s.rows[k]})
 		} else if how == store.Announced {

@@ -37,7 +37,9 @@ func (s Step) Changes(dot causal.Dot, read func(store.Key) (crdt.Row, error)) (c
 			return nil, 0, err
 		}
 		if needsBirth(stored, e.Row, s.birth) {
-			changes = append(changes, store.Entry{Key: e.Key, Row: recreateBirth(e.Row, s.birth, dot)})
+			change := recreateBirth(e.Row, s.birth, dot)
+			change.Births[0].Time = max(change.Births[0].Time, stored.RemovedAt+1) // a restore undoes a removal
+			changes = append(changes, store.Entry{Key: e.Key, Row: change})
 			newest = max(newest, e.Row.Time())
 		}
 	}
