@@ -221,6 +221,9 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 		w.start(l, true, nil)
 		p := w.populate(l)
 		ann, bob, before := p.ann, p.bob, p.before
+		ended := schema.Block(ann.User, bob.User) // as earlier releases wrote it
+		ended.Family, ended.Sort = schema.FamilyEnded, ended.Sort+"/"+ann.User
+		w.write(store.Mutation{Key: ended, Op: store.Put, Value: []byte{1}})
 		had := w.entries(before)
 		for f, kind := range schema.Kinds() {
 			has := slices.ContainsFunc(had, func(e store.Entry) bool { return e.Key.Family == f })

@@ -208,7 +208,6 @@ func (w *fixture) relateAtRandom(random *rand.Rand) {
 			for _, id := range ids {
 				w.compare(n, id)
 			}
-			wantNone(w, schema.FamilyEnded)
 		}
 		if w.t.Failed() {
 			w.t.Fatalf("after act %d", i)
@@ -317,10 +316,27 @@ func TestEndingRemovesOnlyEarlierRelations(t *testing.T) {
 						t.Errorf("%v is there: %v", k, got)
 					}
 				}
-				wantNone(w, schema.FamilyEnded)
 			})
 		})
 	}
+}
+
+func TestABlockThatAnEarlierReleaseHasLeftEndsOnlyEarlierRelations(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		ann, bob := w.signUp("ann").User, w.signUp("bob").User
+		w.must(w.do("follow", edge{bob, ann}))
+		slot := schema.User(ann).Slot
+		ended := store.Key{Slot: slot, Family: schema.FamilyEnded, Sort: ann + "/" + bob + "/" + ann}
+		w.write(store.Mutation{Key: ended, Op: store.Put, Value: []byte{2}})
+		w.must(w.do("befriend", edge{bob, ann}))
+		w.start(newLog(w), true, nil)
+		synctest.Wait()
+		wantNone(w, schema.FamilyFollowing)
+		wantNone(w, schema.FamilyEnded)
+		if len(w.rows.Keys(schema.FamilyAgreed)) != 1 {
+			t.Error("the later friend request is gone")
+		}
+	})
 }
 
 func TestRequestAfterUnfriendingDoesNotCreateFriendship(t *testing.T) {
@@ -368,7 +384,6 @@ func TestEndingsSurviveFailures(t *testing.T) {
 		n.act("block", edge{ann.User, bob.User})
 		w.compare(n, ann.User)
 		w.compare(n, bob.User)
-		wantNone(w, schema.FamilyEnded)
 	})
 }
 

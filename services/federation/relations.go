@@ -268,7 +268,7 @@ func (in inbound) revert(ctx context.Context, a *activitypub.Object, at time.Tim
 	}
 	forget := store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Remove}
 	if r.Type == "Like" { // it is one row, and goes whether or not the actor may still see the post
-		return in.write(ctx, forget, store.Mutation{Key: schema.Liked(in.actor.ID, r.Target), Op: store.Remove})
+		return in.write(ctx, forget, schema.SwitchOff(schema.Liked(in.actor.ID, r.Target)))
 	}
 	if err := unlessRefused(in.end(ctx, r)); err != nil {
 		return err

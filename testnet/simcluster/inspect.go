@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -53,7 +54,7 @@ func (c *Cluster) BlockCount(at int) (n int) {
 }
 
 // Remains returns the rows and index entries on running nodes that contain one of the ids
-// in their key or value.
+// in their key or value. A row that has only the time of its removal does not count: see store.RemovalsLast.
 func (c *Cluster) Remains(ids []string, spared ...store.Key) (found []string) {
 	c.T.Helper()
 	in := func(b []byte) bool {
@@ -69,7 +70,7 @@ func (c *Cluster) Remains(ids []string, spared ...store.Key) (found []string) {
 		}
 		err := n.DB.View(func(snap store.Snapshot) error {
 			visit := func(key, value []byte) bool {
-				if (in(key) || in(value)) && !spares[string(key)] {
+				if (in(key) || in(value)) && !spares[string(key)] && !isRemoval(key, value) {
 					found = append(found, fmt.Sprintf("node %d: %q", i, key))
 				}
 				return true
@@ -81,6 +82,11 @@ func (c *Cluster) Remains(ids []string, spared ...store.Key) (found []string) {
 		}
 	}
 	return found
+}
+
+func isRemoval(key, value []byte) bool {
+	row, _, err := crdt.ConsumeRow(value)
+	return key[0] == 'd' && err == nil && row.RemovedAt != 0 && len(row.Births)+len(row.Fields) == 0
 }
 
 // engineKey returns the key under which a replica stores a row.

@@ -3,9 +3,7 @@ package graph
 import (
 	"context"
 	"errors"
-	"fmt"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -43,37 +41,44 @@ func (s *Service) Approve(ctx context.Context, who social.Identity, ref, other s
 // Decline rejects a request to follow the authenticated user, whom ref must name. The requester is
 // not notified.
 func (s *Service) Decline(ctx context.Context, who social.Identity, ref, other string) error {
-	return s.rejectFollower(ctx, who, ref, other, schema.Applied)
+	id, err := s.pair(ctx, who, ref, other, "other")
+	if err != nil {
+		return err
+	}
+	// An earlier approval may have been stored where it cannot be seen. A follow that can be seen stays.
+	request := store.Mutation{Key: schema.Applied(id, who.User), Op: store.Remove}
+	unseen := store.Mutation{Key: schema.Following(id, who.User), Op: store.Remove, If: store.IfAbsent}
+	if err := s.removeOthersRow(ctx, request, unseen); !errors.Is(err, store.ErrExists) {
+		return err
+	}
+	return s.removeOthersRow(ctx, request)
 }
 
 // RemoveFollower removes a follower of the authenticated user, whom ref must name. The follower is
 // not notified.
 func (s *Service) RemoveFollower(ctx context.Context, who social.Identity, ref, other string) error {
-	return s.rejectFollower(ctx, who, ref, other, schema.Following)
-}
-
-func (s *Service) rejectFollower(ctx context.Context, who social.Identity, ref, other string, key func(user, followee string) store.Key) error {
 	id, err := s.pair(ctx, who, ref, other, "other")
 	if err != nil {
 		return err
 	}
-	return s.removeOthersRow(ctx, store.Mutation{Key: key(id, who.User), Op: store.Remove})
+	return s.removeOthersRow(ctx, store.Mutation{Key: schema.Following(id, who.User), Op: store.Remove})
 }
 
 // removeOthersRow removes another account's row and its reverse index row, and applies further
 // mutations to that account.
 func (s *Service) removeOthersRow(ctx context.Context, removal store.Mutation, further ...store.Mutation) error {
-	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: append(further, removal)}); err != nil {
-		return fmt.Errorf("write relation %s: %w", removal.Key.Sort, err)
+	if err := s.changeOther(ctx, append(further, removal)...); err != nil {
+		return err
 	}
 	_, reverse, _ := schema.Pair(removal.Key)
 	s.writeReverse(ctx, store.Mutation{Key: reverse, Op: store.Remove})
 	return nil
 }
 
-// EndFollow removes a follow or a request, whatever the standing of either account. It is for rules of
-// other services, and checks no permission.
+// EndFollow removes a follow or a request, whatever the standing of either account. It is for the rules of
+// federation, and checks no permission. These act at any time after their cause, so it ends only what it sees.
 func (s *Service) EndFollow(ctx context.Context, follower, followee string) error {
 	return s.removeOthersRow(ctx,
-		store.Mutation{Key: schema.Following(follower, followee), Op: store.Remove}, store.Mutation{Key: schema.Applied(follower, followee), Op: store.Remove})
+		store.Mutation{Key: schema.Following(follower, followee), Op: store.Remove, OnlySeen: true},
+		store.Mutation{Key: schema.Applied(follower, followee), Op: store.Remove, OnlySeen: true})
 }

@@ -115,31 +115,15 @@ func (s *Service) follow(ctx context.Context, user, other string) (isNew bool, _
 		err = social.Errorf(social.Forbidden, "the account has moved; follow its new one instead").
 			WithCode(social.CodeAccountMoved)
 	case (schema.IsSet(account, schema.FieldLocked) || social.IsRemote(other)) && !following.Exists(): // another server must accept it
-		isNew, err = s.agree(ctx, other, schema.Applied(user, other), applied.Exists(), reset...)
+		isNew, err = s.affirm(ctx, schema.Applied(user, other), reset...)
 	case applied.Exists(): // left over from when the account was locked
-		if _, err = s.agree(ctx, other, schema.Following(user, other), following.Exists()); err == nil {
+		if _, err = s.affirm(ctx, schema.Following(user, other)); err == nil {
 			err = s.change(ctx, store.Mutation{Key: schema.Applied(user, other), Op: store.Remove})
 		}
 	default:
-		isNew, err = s.agree(ctx, other, schema.Following(user, other), following.Exists(), reset...)
+		isNew, err = s.affirm(ctx, schema.Following(user, other), reset...)
 	}
 	return isNew && !applied.Exists(), err
-}
-
-// agree writes k, a follow or an agreement to be friends, together with further mutations. An existing row
-// is replaced while the other account is ending the relation, and otherwise only affirmed.
-func (s *Service) agree(ctx context.Context, other string, k store.Key, exists bool, further ...store.Mutation) (written bool, _ error) {
-	if exists {
-		user, _, _ := schema.Split(k)
-		ending, err := s.ending(ctx, other, user)
-		if err != nil {
-			return false, err
-		}
-		if ending {
-			return true, s.change(ctx, append(further, store.Mutation{Key: k, Op: store.Put})...)
-		}
-	}
-	return s.affirm(ctx, k, further...)
 }
 
 // Unfollow removes the follow or follow request from the authenticated user, whom the ref follower
@@ -149,14 +133,15 @@ func (s *Service) Unfollow(ctx context.Context, who social.Identity, follower, f
 	if err != nil {
 		return err
 	}
-	ms := []store.Mutation{{Key: schema.Following(who.User, other), Op: store.Remove}}
-	// Only an account that was ever locked can have a request. Remote accounts all have that field.
-	if rows, err := s.between(ctx, schema.User(other)); err == nil {
-		if _, everLocked := rows[0].Field(schema.FieldLocked); everLocked {
-			ms = append(ms, store.Mutation{Key: schema.Applied(who.User, other), Op: store.Remove})
-		}
+	return s.change(ctx, removals(schema.Following(who.User, other), schema.Applied(who.User, other))...)
+}
+
+func removals(keys ...store.Key) []store.Mutation {
+	ms := make([]store.Mutation, len(keys))
+	for i, k := range keys {
+		ms[i] = store.Mutation{Key: k, Op: store.Remove}
 	}
-	return s.change(ctx, ms...)
+	return ms
 }
 
 func (s *Service) affirm(ctx context.Context, k store.Key, further ...store.Mutation) (isNew bool, err error) {
@@ -168,6 +153,15 @@ func (s *Service) affirm(ctx context.Context, k store.Key, further ...store.Muta
 
 func (s *Service) change(ctx context.Context, ms ...store.Mutation) error {
 	if _, err := s.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
+		return fmt.Errorf("write relation %s: %w", ms[0].Key.Sort, err)
+	}
+	return nil
+}
+
+// changeOther changes rows in the slot of another account. That account's session does not cover them, so it waits
+// until they hold on all reachable nodes.
+func (s *Service) changeOther(ctx context.Context, ms ...store.Mutation) error {
+	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("write relation %s: %w", ms[0].Key.Sort, err)
 	}
 	return nil

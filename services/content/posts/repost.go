@@ -150,13 +150,12 @@ func (s *Service) Unrepost(ctx context.Context, who social.Identity, id string) 
 func (s *Service) removeReposts(ctx context.Context, who social.Identity, original string, further ...string) error {
 	return txn.Run(ctx, who.User, func(tx context.Context) error {
 		rows, err := s.repostRows(tx, who, original)
-		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+		if err != nil {
 			return err
 		}
-		ms := schema.RepostRemoval(who.User, original, rows[0])
-		if rows[1].Exists() {
-			ms = append(ms, schema.PrivateRepostRemoval(who.User, original, rows[1])...)
-		}
+		ms := slices.Concat(
+			schema.Unrepost(schema.Reposted(who.User, original), rows[0]),
+			schema.Unrepost(schema.PrivatelyReposted(who.User, original), rows[1]))
 		for _, id := range further {
 			if !slices.ContainsFunc(slices.Concat(rows[0].Births, rows[1].Births), func(b crdt.Birth) bool { return string(b.Value) == id }) {
 				ms = append(ms, schema.PostRemoval(who.User, id)...)

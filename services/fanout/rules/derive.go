@@ -109,6 +109,10 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.removeUnanswered(ctx, k, row)
 	case schema.FamilyReposted:
 		return d.reposted(ctx, k, row)
+	case schema.FamilyPrivatelyReposted:
+		if err := d.removeUndoneReposts(ctx, k, row); err != nil {
+			return err
+		}
 	case schema.FamilyWithheld:
 		return d.withheld(ctx, k, row)
 	case schema.FamilyEdit:
@@ -213,7 +217,7 @@ func present(k store.Key, exists bool) store.Mutation {
 	if exists {
 		return store.Mutation{Key: k, Op: store.Put}
 	}
-	return store.Mutation{Key: k, Op: store.Remove}
+	return store.Mutation{Key: k, Op: store.Remove, OnlySeen: true}
 }
 
 // each visits the rows of a family under an account, post, list, webhook or file.

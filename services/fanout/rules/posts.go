@@ -207,7 +207,40 @@ func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) er
 			return err
 		}
 	}
+	if err := d.removeUndoneReposts(ctx, k, row); err != nil {
+		return err
+	}
 	return d.add(ctx, reverse(schema.Repost(post, user), row))
+}
+
+// removeUndoneReposts deletes the reposts that a later removal of their row had not seen. Only the row named them,
+// so they are looked for among the user's newest reposts.
+func (d *derivation) removeUndoneReposts(ctx context.Context, k store.Key, row crdt.Row) error {
+	if row.RemovedAt == 0 {
+		return nil
+	}
+	user, original, _ := schema.Split(k)
+	var ranges []store.Range
+	for _, reach := range []schema.Reach{schema.ForAll, schema.ForLocals, schema.ForFollowers} {
+		list := schema.Reposts.For(reach)
+		ranges = append(ranges, schema.Sublist(schema.FamilyAuthorLists, user, list, "", true, pageRows))
+	}
+	lists, err := d.rows.ScanMany(d.reads, ranges...)
+	if err != nil {
+		return err
+	}
+	var keys []store.Key
+	for _, e := range slices.Concat(lists...) {
+		keys = append(keys, schema.Post(schema.Last(e.Key)))
+	}
+	reposts, err := d.rows.GetMany(d.reads, keys)
+	for i := 0; i < len(reposts) && err == nil; i++ {
+		birth, _ := reposts[i].First()
+		if birth.Time < row.RemovedAt && schema.TextOf(reposts[i], schema.FieldRepostOf) == original {
+			err = d.add(ctx, schema.RepostPostRemoval(k, keys[i].Sort)...)
+		}
+	}
+	return err
 }
 
 // revisions holds everything that the edits of a post ever linked to: hashtags, deadlines of polls, and

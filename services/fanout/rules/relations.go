@@ -244,37 +244,3 @@ func (d *derivation) block(ctx context.Context, user, other string, exists bool)
 	}
 	return d.flush(ctx)
 }
-
-// ended removes the other account's friendship or follow rows that are older than the user's
-// action. Later rows are kept, as a response to the action. The action's row is removed last.
-func (d *derivation) ended(ctx context.Context, action store.Key, row crdt.Row) error {
-	if !row.Exists() {
-		return nil
-	}
-	ending, err := schema.DecodeEnding(row)
-	if err != nil {
-		return err
-	}
-	user, other := schema.SplitEnded(action)
-	sources := []store.Key{schema.Agreed(other, user)}
-	if ending == schema.EndsAll {
-		sources = append(sources, schema.Following(other, user), schema.Applied(other, user))
-	}
-	for _, k := range sources {
-		source, err := d.getFromMajority(k)
-		if err != nil {
-			return err
-		}
-		// A later birth must not save an earlier one, which may have been approved.
-		older := slices.DeleteFunc(slices.Clone(source.Births), func(b crdt.Birth) bool { return b.Time >= row.Time() })
-		if len(older) > 0 {
-			if err := d.add(ctx, store.Mutation{Key: k, Op: store.Remove, Ends: dots(older)}); err != nil {
-				return err
-			}
-		}
-	}
-	if err := d.flush(ctx); err != nil {
-		return err
-	}
-	return d.add(ctx, present(action, false))
-}

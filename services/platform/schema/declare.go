@@ -34,6 +34,9 @@ type Kind struct {
 	// Essential rows are written on a full disk too, because they are needed to log in, to delete, or to change the cluster.
 	// Derived rows always are, so that fan-out can finish what was accepted.
 	Essential bool
+	// Switched rows stand for something that a person turns on and off, under one key. The later action wins: see
+	// store.Defaults.
+	Switched bool
 	// Prefetched rows affect how every page looks to their account: see ReaderRows.
 	Prefetched bool
 	// Stream is Published for rows that many accounts read, and Announced for lists that live streams follow. Cached

@@ -141,7 +141,8 @@ var (
 var (
 	FamilyFeaturedTag = family(Kind{Number: 190, Name: "featured hashtags", Key: Parts{userID("user"), label("tag")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true, Stream: store.Published,
-		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(noType), Access: Neutral})
+		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(noType), Access: Neutral,
+		Switched: true})
 	FieldSpelling = field(Field{Number: 1, Name: "spelling"}, FamilyFeaturedTag) // as the account wrote it
 )
 
@@ -149,7 +150,8 @@ var (
 var (
 	FamilyAddress = family(Kind{Number: 16, Name: "email addresses", Key: Parts{userID("user"), label("address")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
-		Export: notExported(redundant), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(redundant), Access: Neutral})
+		Export: notExported(redundant), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(redundant), Access: Neutral,
+		Switched: true})
 	FamilyAddressee = family(Kind{Number: 17, Name: "accounts of the address", Key: Parts{label("address"), userID("user")},
 		Origin: reverseOf(FamilyAddress), Lifetime: withAccount, Handler: leader, Private: true})
 	FamilyRecoveryCode = family(Kind{Number: 18, Name: "recovery codes", Key: Parts{userID("user"), label("code")},
@@ -161,7 +163,8 @@ var (
 var (
 	FamilyPasskey = family(Kind{Number: 191, Name: "passkeys", Key: Parts{userID("user"), label("passkey")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Essential: true,
-		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants})
+		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants,
+		Switched: true})
 	FieldSignCount   = field(Field{Number: 1, Name: "signature counter", NoSync: true}, FamilyPasskey)
 	FieldPasskeyUsed = field(Field{Number: 2, Name: "last used", NoSync: true}, FamilyPasskey)
 

@@ -38,11 +38,13 @@ var (
 		Origin: from(FamilyCredential), Lifetime: never, Handler: nobody})
 	FamilyDomainRule = family(Kind{Number: 249, Name: "rules for domains", Key: Parts{label("community"), label("domain")},
 		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Essential: true,
-		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
+		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts,
+		Switched: true})
 	FamilyDomainBlock = family(Kind{Number: 250, Name: "blocked domains", Key: Parts{userID("user"), label("domain")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
 		Prefetched: true,
-		Export:     imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Restricts, Priority: 1})
+		Export:     imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Restricts, Priority: 1,
+		Switched: true})
 	FamilyServer = family(Kind{Number: 251, Name: "other server", Key: Parts{label("host")},
 		Origin: source, Lifetime: never, Handler: nobody, Indexed: true,
 		Export: notExported(ofOtherServers), Restore: notRestored(ofOtherServers), Feed: notFed(ofOtherServers), Access: Neutral})
@@ -60,7 +62,8 @@ var (
 var (
 	FamilyRelay = family(Kind{Number: 107, Name: "relays", Key: Parts{label("community"), label("relay")},
 		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange, Reads: store.PreferMajority,
-		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Grants})
+		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Grants,
+		Switched: true})
 	FamilyBlocklist = family(Kind{Number: 108, Name: "subscriptions to block lists", Key: Parts{label("community"), label("subscription")},
 		Origin: source, Lifetime: never, Handler: nobody,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})

@@ -12,7 +12,8 @@ var (
 		Restore: Restore{Phase: PhaseActions, OnlyDeleted: true, Received: true}})
 	FamilyConversationRead = family(Kind{Number: 55, Name: "conversations read", Key: Parts{userID("user"), label("conversation")},
 		Origin: source, Lifetime: withAccount, Handler: leader,
-		Export: notExported(readMarker), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(readMarker), Access: Neutral})
+		Export: notExported(readMarker), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(readMarker), Access: Neutral,
+		Switched: true})
 )
 
 // Notifications, and messages in channels.
@@ -46,7 +47,8 @@ var (
 		Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Neutral})
 	FamilyChannelMember = family(Kind{Number: 96, Name: "members of channels", Key: Parts{userID("user"), label("private"), userID("member")},
 		Origin: source, Lifetime: withChannel, Handler: leader, Sync: everyChange, Private: true,
-		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants})
+		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants,
+		Switched: true})
 	FamilyJoined = family(Kind{Number: 97, Name: "channels joined", Key: Parts{userID("user"), userID("owner"), label("private")},
 		Origin: reverseOf(FamilyChannelMember), Lifetime: withChannel, Handler: leader, Private: true, Tie: true,
 		Export: notExported(ofOthers)})
@@ -56,7 +58,8 @@ var (
 var (
 	FamilyContentFilter = family(Kind{Number: 130, Name: "filters", Key: Parts{userID("user"), label("filter"), label("part")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Prefetched: true,
-		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral})
+		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral,
+		Switched: true})
 	FieldFilterPart     = field(Field{Number: 1, Name: "content"}, FamilyContentFilter) // the Document of a rule, keyword or post. The next fields override members of a rule: see ChangeFilterRule
 	FieldFilterTitle    = field(Field{Number: 2, Name: "title"}, FamilyContentFilter)
 	FieldFilterContexts = field(Field{Number: 3, Name: "contexts"}, FamilyContentFilter)
@@ -65,7 +68,8 @@ var (
 
 	FamilyMutedThread = family(Kind{Number: 131, Name: "muted threads", Key: Parts{userID("user"), label("thread")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Prefetched: true,
-		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral})
+		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral,
+		Switched: true})
 	FamilyHomeMarker = family(Kind{Number: 132, Name: "home marker", Key: Parts{userID("user"), label("timeline")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
 		Export: notExported(readMarker), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(readMarker), Access: Neutral})
@@ -84,7 +88,8 @@ var (
 
 	FamilyAcceptedSender = family(Kind{Number: 151, Name: "accepted senders", Key: Parts{userID("user"), userID("sender")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
-		Export: imported, Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(personal), Access: Grants})
+		Export: imported, Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(personal), Access: Grants,
+		Switched: true})
 	FamilyAcceptedBy = family(Kind{Number: 152, Name: "acceptances by others", Key: Parts{userID("user"), userID("recipient")},
 		Origin: reverseOf(FamilyAcceptedSender), Lifetime: withAccount, Handler: leader, Private: true, Tie: true})
 )
@@ -93,7 +98,8 @@ var (
 var (
 	FamilyPush = family(Kind{Number: 137, Name: "push subscriptions", Key: Parts{userID("user"), label("token")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Reads: store.ConfirmMiss, Private: true,
-		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})
+		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants,
+		Switched: true})
 )
 
 // Quotes, edits and the ends of polls, as causes of notifications. A deadline is stored in the

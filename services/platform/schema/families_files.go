@@ -54,7 +54,8 @@ var (
 		Export: imported, Restore: Restore{Phase: PhaseThumbnails}, Feed: notFed(inParent), Access: Neutral})
 	FamilyEmoji = family(Kind{Number: 210, Name: "custom emoji", Key: Parts{label("community"), label("shortcode")},
 		Origin: source, Lifetime: never, Handler: nobody,
-		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral})
+		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral,
+		Switched: true})
 	FieldEmojiCategory = field(Field{Number: 1, Name: "category"}, FamilyEmoji)
 	FieldEmojiHidden   = field(Field{Number: 2, Name: "hidden"}, FamilyEmoji)
 )

@@ -68,7 +68,8 @@ var (
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyFilter = family(Kind{Number: 84, Name: "community filters", Key: Parts{label("community"), label("filter")},
 		Origin: source, Lifetime: never, Handler: nobody,
-		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
+		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts,
+		Switched: true})
 	FamilyInvite = family(Kind{Number: 85, Name: "invitation", Key: Parts{label("invite")},
 		Origin: source, Lifetime: never, Handler: nobody, Reads: store.PreferMajority, Indexed: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Grants})
@@ -107,12 +108,14 @@ var (
 var (
 	FamilyAnnouncement = family(Kind{Number: 220, Name: "announcement", Key: Parts{label("announcement")},
 		Origin: source, Lifetime: never, Handler: leader,
-		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral})
+		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Neutral,
+		Switched: true})
 	FieldAnnouncement = field(Field{Number: 1, Name: "content"}, FamilyAnnouncement) // a Document
 
 	FamilyReaction = family(Kind{Number: 221, Name: "reactions", Key: Parts{label("announcement"), label("emoji"), userID("user")},
 		Origin: source, Lifetime: withAnnouncement, Handler: leader, Private: true,
-		Export: notExported(ofCommunity), Restore: Restore{Phase: PhaseActions}, Feed: notFed(noType), Access: Neutral})
+		Export: notExported(ofCommunity), Restore: Restore{Phase: PhaseActions}, Feed: notFed(noType), Access: Neutral,
+		Switched: true})
 	FamilyReacted = family(Kind{Number: 222, Name: "reactions given", Key: Parts{userID("user"), label("announcement"), label("emoji")},
 		Origin: reverseOf(FamilyReaction), Lifetime: withAnnouncement, Handler: leader, Private: true,
 		Export: notImported("announcements stay with their community")})

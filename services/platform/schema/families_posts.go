@@ -85,7 +85,8 @@ var (
 		Origin: from(FamilyAuthorPost, FamilyEdit), Lifetime: withPost, Handler: nobody, Cached: true, Stream: store.Published})
 	FamilyFollowedTag = family(Kind{Number: 29, Name: "followed hashtags", Key: Parts{userID("user"), label("tag")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Prefetched: true,
-		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral})
+		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral,
+		Switched: true})
 	FieldTagSpelling = field(Field{Number: 1, Name: "spelling"}, FamilyFollowedTag) // on a server that was taken over
 
 	FamilyMentioned = family(Kind{Number: 26, Name: "mentions", Key: Parts{userID("user"), postID("post")},
@@ -103,7 +104,8 @@ var (
 var (
 	FamilyLiked = family(Kind{Number: 20, Name: "likes given", Key: Parts{userID("user"), postID("post")},
 		Origin: source, Lifetime: withPost, Handler: leader, Cached: true, Prefetched: true,
-		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeLike}, Access: Neutral})
+		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeLike}, Access: Neutral,
+		Switched: true})
 	FieldFederates = field(Field{Number: 75, Name: "federates"}, FamilyLiked, FamilyEdit, FamilyAuthorPost) // it concerns another server
 
 	FamilyLike = family(Kind{Number: 21, Name: "likes", Key: Parts{postID("post"), userID("user")},
@@ -111,13 +113,15 @@ var (
 		Notifies: []social.NotificationKind{social.NotifyLike}})
 	FamilyReposted = family(Kind{Number: 22, Name: "reposts made", Key: Parts{userID("user"), postID("post")},
 		Origin: source, Lifetime: withPost, Handler: leader, Sync: removals, Cached: true, Prefetched: true, Stream: store.Published,
-		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeRepost, Public: true}, Access: Neutral})
+		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeRepost, Public: true}, Access: Neutral,
+		Switched: true})
 	FamilyRepost = family(Kind{Number: 23, Name: "reposts", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyReposted), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published, Tie: true,
 		Notifies: []social.NotificationKind{social.NotifyRepost}})
 	FamilyBookmarked = family(Kind{Number: 92, Name: "bookmarks made", Key: Parts{userID("user"), postID("post")},
 		Origin: source, Lifetime: withPost, Handler: leader, Private: true, Cached: true, Prefetched: true,
-		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Neutral})
+		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Neutral,
+		Switched: true})
 	FamilyBookmark = family(Kind{Number: 93, Name: "bookmarks", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyBookmarked), Lifetime: withPost, Handler: leader, Private: true, Tie: true})
 	FamilyVote = family(Kind{Number: 90, Name: "votes", Key: Parts{postID("post"), userID("user")},
@@ -127,7 +131,8 @@ var (
 		Origin: reverseOf(FamilyVote), Lifetime: withPost, Handler: leader, Private: true})
 	FamilyPinned = family(Kind{Number: 94, Name: "pinned posts", Key: Parts{userID("user"), postID("post")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true, Stream: store.Published,
-		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: notFed(inParent), Access: Neutral})
+		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: notFed(inParent), Access: Neutral,
+		Switched: true})
 )
 
 // What authors decide about their threads and their old posts.
@@ -135,11 +140,13 @@ var (
 	// FamilyHiddenReply outlasts the reply, which an appeal or a restore can bring back.
 	FamilyHiddenReply = family(Kind{Number: 186, Name: "hidden replies", Key: Parts{userID("user"), label("reply")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
-		Export: notExported("an import brings no replies"), Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Restricts})
+		Export: notExported("an import brings no replies"), Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Restricts,
+		Switched: true})
 
 	FamilyAutoDelete = family(Kind{Number: 188, Name: "automatic deletion", Key: Parts{userID("user"), label("what")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
-		Export: notExported(deletesAgain), Restore: notRestored(deletesAgain), Feed: notFed(personal), Access: Neutral})
+		Export: notExported(deletesAgain), Restore: notRestored(deletesAgain), Feed: notFed(personal), Access: Neutral,
+		Switched: true})
 	_ = field(Field{Number: FieldAuthorized, Name: "authorized after"}, FamilyAutoDelete)
 )
 
@@ -157,7 +164,8 @@ var (
 var (
 	FamilyPrivatelyReposted = family(Kind{Number: 167, Name: "followers-only reposts made", Key: Parts{userID("user"), postID("post")},
 		Origin: source, Lifetime: withPost, Handler: leader, Sync: removals, Private: true, Cached: true,
-		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Neutral})
+		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Neutral,
+		Switched: true})
 	FamilyPrivateRepost = family(Kind{Number: 168, Name: "followers-only reposts", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyPrivatelyReposted), Lifetime: withPost, Handler: leader, Private: true, Tie: true})
 )
@@ -170,5 +178,6 @@ var (
 		Origin: from(FamilyPreviewRequest), Lifetime: never, Handler: nobody, Reads: store.PreferMajority})
 	FamilyRemovedTrend = family(Kind{Number: 202, Name: "removed trends", Key: Parts{label("community"), label("trend")},
 		Origin: source, Lifetime: never, Handler: nobody,
-		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
+		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts,
+		Switched: true})
 )

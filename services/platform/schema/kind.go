@@ -41,9 +41,10 @@ func Indexed(f store.Family) bool { return kinds[f].Indexed }
 // Cached returns Kind.Cached.
 func Cached(f store.Family) bool { return kinds[f].Cached }
 
-// Defaults returns Kind.Reads and Kind.Sync.
+// Defaults returns what the store needs of a declaration.
 func Defaults(f store.Family) store.Defaults {
-	return store.Defaults{Reads: kinds[f].Reads, Sync: kinds[f].Sync, Essential: kinds[f].Essential || !kinds[f].IsSource()}
+	k := &kinds[f]
+	return store.Defaults{Reads: k.Reads, Sync: k.Sync, Essential: k.Essential || !k.IsSource(), Switched: k.Switched}
 }
 
 // NewCache returns a cache of the given size for values that are computed from the rows of an account

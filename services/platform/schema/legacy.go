@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"fmt"
 	"slices"
 
 	"grapevine/crdt"
@@ -10,7 +11,7 @@ import (
 )
 
 // This file handles the stored forms of older releases: posts without a current FieldNamed,
-// notifications stored as mentions, and stored home timelines.
+// notifications stored as mentions, stored home timelines, and ended relations.
 
 // setLegacyEntities is setEntities for a text that an earlier build parsed. The post keeps the
 // hashtags and mentions found then. If it is not known which user a name referred to, the mention
@@ -86,3 +87,21 @@ func IsStoredHome(f store.Family) bool {
 
 // Home is the key of a post's entry in a home timeline that an earlier release has stored.
 func Home(reader, post string) store.Key { return pair(FamilyHome, reader, post) }
+
+// EndedSources returns the rows whose earlier births a row of FamilyEnded ends. Its value is 1 for the other account's
+// agreement to be friends, and 2 for its follow too.
+func EndedSources(e store.Entry) ([]store.Key, error) {
+	value, err := birthValue(e.Row)
+	if err != nil {
+		return nil, err
+	}
+	user, rest, _ := Split(e.Key)
+	other, _, _ := Split(store.Key{Sort: rest})
+	switch string(value) {
+	case "\x01":
+		return []store.Key{Agreed(other, user)}, nil
+	case "\x02":
+		return []store.Key{Agreed(other, user), Following(other, user), Applied(other, user)}, nil
+	}
+	return nil, fmt.Errorf("%w: ending %x", ErrMalformed, value)
+}

@@ -239,21 +239,37 @@ func RepostRemoval(user, post string, row crdt.Row) []store.Mutation {
 }
 
 // PrivateRepostRemoval is RepostRemoval for a PrivatelyReposted row.
-func PrivateRepostRemoval(user, post string, row crdt.Row) (ms []store.Mutation) {
-	for _, birth := range row.Births {
-		ms = append(ms, store.Mutation{Key: NeverPublic(string(birth.Value)), Op: store.Put})
-	}
-	return append(ms, repostRemoval(PrivatelyReposted(user, post), row)...)
+func PrivateRepostRemoval(user, post string, row crdt.Row) []store.Mutation {
+	return repostRemoval(PrivatelyReposted(user, post), row)
 }
 
 func repostRemoval(k store.Key, row crdt.Row) []store.Mutation {
-	user, removal := First(k), store.Mutation{Key: k, Op: store.Remove, Ends: []causal.Dot{}}
-	var ms []store.Mutation
+	removal := store.Mutation{Key: k, Op: store.Remove, Ends: []causal.Dot{}}
 	for _, birth := range row.Births {
 		removal.Ends = append(removal.Ends, birth.Dot)
-		ms = append(ms, PostRemoval(user, string(birth.Value))...)
 	}
-	return append(ms, removal)
+	return append(repostPostsRemoval(k, row), removal)
+}
+
+// Unrepost is RepostRemoval for a user's decision, which also ends the earlier reposts that row lacks. k is a key of
+// Reposted or PrivatelyReposted, and row must be read in the same transaction.
+func Unrepost(k store.Key, row crdt.Row) []store.Mutation {
+	return append(repostPostsRemoval(k, row), SwitchOff(k))
+}
+
+func repostPostsRemoval(k store.Key, row crdt.Row) (ms []store.Mutation) {
+	for _, birth := range row.Births {
+		ms = append(ms, RepostPostRemoval(k, string(birth.Value))...)
+	}
+	return ms
+}
+
+// RepostPostRemoval is PostRemoval for the post of a repost, whose row has the key k.
+func RepostPostRemoval(k store.Key, id string) (ms []store.Mutation) {
+	if k.Family == FamilyPrivatelyReposted {
+		ms = append(ms, store.Mutation{Key: NeverPublic(id), Op: store.Put})
+	}
+	return append(ms, PostRemoval(First(k), id)...)
 }
 
 // postRecord is the birth value of a post row.

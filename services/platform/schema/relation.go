@@ -2,7 +2,6 @@ package schema
 
 import (
 	"bytes"
-	"fmt"
 	"time"
 
 	"grapevine/crdt"
@@ -36,24 +35,10 @@ func Since(row crdt.Row) (at time.Time, known bool) {
 	return birth.Time.Time(), !bytes.Equal(birth.Value, Quiet)
 }
 
-// Ended is the key of an action, given by its id, with which a user ended another's earlier
-// agreement (see Ending). Each action has its own row, so that fan-out can remove the row of a
-// processed action without affecting a later one.
-func Ended(user, other, act string) store.Key {
-	return pair(FamilyEnded, user, other+separator+act)
-}
-
-// EndedBetween selects up to limit actions with which a user ended another's agreement, and which
-// fan-out has not processed yet.
-func EndedBetween(user, other string, limit int) store.Range {
-	return store.Range{Slot: slot(user), Family: FamilyEnded, Prefix: user + separator + other + separator, Limit: limit}
-}
-
-// SplitEnded returns the parts of an Ended key.
-func SplitEnded(k store.Key) (user, other string) {
-	user, rest, _ := Split(k)
-	other, _, _ = Split(store.Key{Sort: rest})
-	return user, other
+// SwitchOff returns the removal of a Switched row by the account that it is under. The time at which the activity of
+// another server is applied says nothing about its order, so such an account ends only what has been seen.
+func SwitchOff(k store.Key) store.Mutation {
+	return store.Mutation{Key: k, Op: store.Remove, OnlySeen: social.IsRemote(First(k))}
 }
 
 // Block is the key that records that a user blocks another.
@@ -101,29 +86,4 @@ func AccountNote(user, other string) store.Key { return pair(FamilyAccountNote, 
 // DismissedSuggestion is the key of an account that is no longer suggested to a user.
 func DismissedSuggestion(user, other string) store.Key {
 	return pair(FamilyDismissedSuggestion, user, other)
-}
-
-// Ending specifies what an action ends: the other user's agreement to be friends, or both that and
-// the other user's follow.
-type Ending uint8
-
-// The endings. Their numbers are on disk.
-const (
-	EndsFriendship Ending = 1
-	EndsAll        Ending = 2
-)
-
-// EncodeEnding returns the value of an Ended row.
-func EncodeEnding(e Ending) []byte { return []byte{byte(e)} }
-
-// DecodeEnding reads an Ended row.
-func DecodeEnding(row crdt.Row) (Ending, error) {
-	value, err := birthValue(row)
-	if err != nil {
-		return 0, err
-	}
-	if len(value) != 1 || Ending(value[0]) != EndsFriendship && Ending(value[0]) != EndsAll {
-		return 0, fmt.Errorf("%w: ending %x", ErrMalformed, value)
-	}
-	return Ending(value[0]), nil
 }

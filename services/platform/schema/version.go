@@ -36,6 +36,9 @@ const (
 // release: it moves to Version whenever indexVersion rises.
 var StoredIndexes = feature(Feature{Name: "indexes that keep long lists and large counts fast", Version: 5})
 
+// TimedRemovals is Kind.Switched. Until it is enabled, a removal ends only what its coordinator has seen.
+var TimedRemovals = feature(Feature{Name: "removals that win over earlier follows, likes and blocks", Version: 7})
+
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 
@@ -61,6 +64,13 @@ func (v ClusterVersion) Pending() (names []string) {
 		}
 	}
 	return names
+}
+
+// Defaults is the function Defaults, without what is not enabled yet.
+func (v ClusterVersion) Defaults(f store.Family) store.Defaults {
+	d := Defaults(f)
+	d.Switched = d.Switched && v.Enables(TimedRemovals)
+	return d
 }
 
 // SettingFeature returns the feature that a community setting needs, by its name.
