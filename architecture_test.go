@@ -24,7 +24,7 @@ var layers = [][]string{
 		"testnet/signintest", "store", "services/platform/sheet", "services/federation/activitypub",
 		"store/badgerdb/internal/workaround", "services/content/media/pictures", "services/content/media/recordings",
 		"services/content/media/rendition", "node/transfer/tables", "node/locales",
-		"p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest",
+		"p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/bulk", "p2p/cluster", "p2p/p2ptest",
 	},
 	2: {
 		"store/badgerdb", "store/memdb", "store/ring", "store/index", "store/rowcache", "store/watermark",

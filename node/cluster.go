@@ -1,8 +1,14 @@
 package node
 
 import (
+	"slices"
+
 	"grapevine/node/apitypes"
+	"grapevine/node/ops/operator"
+	"grapevine/p2p/bulk"
 	"grapevine/p2p/cluster"
+	"grapevine/store/blocks"
+	"grapevine/store/replica"
 )
 
 // confineNetwork replaces the network in n.deps with one that reaches only the nodes of this node's cluster.
@@ -18,6 +24,13 @@ func (n *Node) confineNetwork() {
 	}
 	n.parts.add("the network of the cluster", n.network.Close)
 	n.deps.Transport, n.deps.Broadcaster, n.deps.Members = n.network.Transport(), n.network.Broadcaster(), n.network.Members()
+}
+
+// paceTransfers makes large transfers yield to other messages. It follows startTracing, which hides the protocol of
+// a traced call from the transport below.
+func (n *Node) paceTransfers() {
+	protocols := slices.Concat(blocks.BulkProtocols(), replica.BulkProtocols(), operator.BulkProtocols())
+	n.deps.Transport = bulk.Wrap(n.deps.Transport, protocols...)
 }
 
 // whyClosed returns why the node does not serve the community, or "" if it does.

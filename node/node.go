@@ -110,6 +110,7 @@ func assemble(cfg config.Config, deps Deps, log *slog.Logger, metrics *prometheu
 		n.deps.Reachable = n.deps.Members.Alive
 	}
 	n.startTracing(metrics)
+	n.paceTransfers()
 	if err := n.build(cfg); err != nil {
 		return nil, errors.Join(err, n.parts.close())
 	}

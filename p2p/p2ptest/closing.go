@@ -11,14 +11,14 @@ import (
 
 func breaksCalls(t *testing.T, a, b p2p.Transport) {
 	entered := make(chan struct{})
-	b.Handle(protocol, func(ctx context.Context, _ p2p.NodeID, _ []byte) ([]byte, error) {
+	b.Handle(Protocol, func(ctx context.Context, _ p2p.NodeID, _ []byte) ([]byte, error) {
 		close(entered)
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
 	failed := make(chan error, 1)
 	go func() {
-		_, err := a.Call(timeoutContext(t), b.Self(), protocol, nil)
+		_, err := a.Call(timeoutContext(t), b.Self(), Protocol, nil)
 		failed <- err
 	}()
 	receive(t, entered)
@@ -28,14 +28,14 @@ func breaksCalls(t *testing.T, a, b p2p.Transport) {
 	if err := receive(t, failed); !errors.Is(err, p2p.ErrUnreachable) && !errors.As(err, &remote) {
 		t.Errorf("in flight: got %v, want ErrUnreachable", err)
 	}
-	if _, err := a.Call(timeoutContext(t), b.Self(), protocol, nil); !errors.Is(err, p2p.ErrUnreachable) {
+	if _, err := a.Call(timeoutContext(t), b.Self(), Protocol, nil); !errors.Is(err, p2p.ErrUnreachable) {
 		t.Errorf("afterwards: got %v, want ErrUnreachable", err)
 	}
 }
 
 func closesHandlers(t *testing.T, a, b p2p.Transport) {
 	entered, notified, release := make(chan struct{}), make(chan struct{}), make(chan struct{})
-	b.Handle(protocol, func(ctx context.Context, _ p2p.NodeID, _ []byte) ([]byte, error) {
+	b.Handle(Protocol, func(ctx context.Context, _ p2p.NodeID, _ []byte) ([]byte, error) {
 		close(entered)
 		<-ctx.Done()
 		close(notified)
@@ -59,13 +59,13 @@ func closesHandlers(t *testing.T, a, b p2p.Transport) {
 }
 
 func refusesClosed(t *testing.T, a, b p2p.Transport) {
-	b.Handle(protocol, echo)
+	b.Handle(Protocol, echo)
 	call(t, a, b.Self(), nil)
 	closed(t, a)
-	if _, err := a.Call(timeoutContext(t), b.Self(), protocol, nil); !errors.Is(err, p2p.ErrClosed) {
+	if _, err := a.Call(timeoutContext(t), b.Self(), Protocol, nil); !errors.Is(err, p2p.ErrClosed) {
 		t.Errorf("Call: got %v, want ErrClosed", err)
 	}
-	if err := a.Send(timeoutContext(t), b.Self(), protocol, nil); !errors.Is(err, p2p.ErrClosed) {
+	if err := a.Send(timeoutContext(t), b.Self(), Protocol, nil); !errors.Is(err, p2p.ErrClosed) {
 		t.Errorf("Send: got %v, want ErrClosed", err)
 	}
 }
@@ -81,7 +81,7 @@ func timeoutContext(t *testing.T) context.Context {
 
 func call(t *testing.T, from p2p.Transport, to p2p.NodeID, request []byte) []byte {
 	t.Helper()
-	reply, err := from.Call(timeoutContext(t), to, protocol, request)
+	reply, err := from.Call(timeoutContext(t), to, Protocol, request)
 	if err != nil {
 		t.Errorf("Call: %v", err)
 	}
@@ -92,7 +92,7 @@ func call(t *testing.T, from p2p.Transport, to p2p.NodeID, request []byte) []byt
 func send(t *testing.T, from p2p.Transport, to p2p.NodeID, message []byte) {
 	t.Helper()
 	for ctx := timeoutContext(t); ; {
-		err := from.Send(ctx, to, protocol, message)
+		err := from.Send(ctx, to, Protocol, message)
 		if err == nil {
 			return
 		}

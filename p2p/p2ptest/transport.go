@@ -18,8 +18,8 @@ import (
 // waitTimeout is the maximum wait for anything that must happen.
 const waitTimeout = 10 * time.Second
 
-// protocol is the name of the protocol that the tests use.
-const protocol = "/grapevine/p2ptest/1"
+// Protocol is the name of the protocol that the tests use.
+const Protocol = "/grapevine/p2ptest/1"
 
 // TestTransport tests transports against the contract of p2p.Transport. connect returns n
 // of them that can reach one another, closes them when the test ends, and must tolerate
@@ -62,7 +62,7 @@ func refusesUnknown(t *testing.T, a, b p2p.Transport) {
 }
 
 func carriesCall(t *testing.T, a, b p2p.Transport) {
-	b.Handle(protocol, func(_ context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
+	b.Handle(Protocol, func(_ context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 		return fmt.Appendf(nil, "%s said %s", from, request), nil
 	})
 	want := fmt.Sprintf("%s said hello", a.Self())
@@ -72,7 +72,7 @@ func carriesCall(t *testing.T, a, b p2p.Transport) {
 }
 
 func callsSelf(t *testing.T, a, _ p2p.Transport) {
-	a.Handle(protocol, func(_ context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
+	a.Handle(Protocol, func(_ context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 		if from != a.Self() {
 			return nil, fmt.Errorf("called by %s", from)
 		}
@@ -84,13 +84,13 @@ func callsSelf(t *testing.T, a, _ p2p.Transport) {
 }
 
 func pipelines(t *testing.T, a, b p2p.Transport) {
-	b.Handle(protocol, echo)
+	b.Handle(Protocol, echo)
 	ctx := timeoutContext(t)
 	var wg sync.WaitGroup
 	for i := range uint32(2000) {
 		wg.Go(func() {
 			request := binary.BigEndian.AppendUint32(nil, i)
-			reply, err := a.Call(ctx, b.Self(), protocol, request)
+			reply, err := a.Call(ctx, b.Self(), Protocol, request)
 			if err != nil || !bytes.Equal(reply, request) {
 				t.Errorf("call %d: got %x, %v", i, reply, err)
 			}
@@ -101,7 +101,7 @@ func pipelines(t *testing.T, a, b p2p.Transport) {
 
 func runsConcurrently(t *testing.T, a, b p2p.Transport) {
 	release := make(chan struct{})
-	b.Handle(protocol, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
+	b.Handle(Protocol, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		if string(request) == "fast" {
 			close(release)
 			return nil, nil
@@ -120,14 +120,14 @@ func runsConcurrently(t *testing.T, a, b p2p.Transport) {
 }
 
 func carriesErrors(t *testing.T, a, b p2p.Transport) {
-	b.Handle(protocol, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
+	b.Handle(Protocol, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		if string(request) == "coded" {
 			return nil, fmt.Errorf("wrapped: %w", &p2p.RemoteError{Code: "teapot", Message: "short and stout"})
 		}
 		return nil, errors.New("plain")
 	})
 	for request, want := range map[string]string{"coded": "teapot", "plain": "internal"} {
-		_, err := a.Call(timeoutContext(t), b.Self(), protocol, []byte(request))
+		_, err := a.Call(timeoutContext(t), b.Self(), Protocol, []byte(request))
 		var remote *p2p.RemoteError
 		if !errors.As(err, &remote) || remote.Code != want {
 			t.Errorf("%s: got %v, want a RemoteError of code %s", request, err, want)
@@ -141,7 +141,7 @@ func carriesErrors(t *testing.T, a, b p2p.Transport) {
 func carriesDeadline(t *testing.T, a, b p2p.Transport) {
 	ended, release := make(chan error, 1), make(chan struct{})
 	defer close(release)
-	b.Handle(protocol, func(ctx context.Context, _ p2p.NodeID, _ []byte) ([]byte, error) {
+	b.Handle(Protocol, func(ctx context.Context, _ p2p.NodeID, _ []byte) ([]byte, error) {
 		<-ctx.Done()
 		ended <- ctx.Err()
 		<-release // so that the reply does not race the caller's deadline
@@ -149,7 +149,7 @@ func carriesDeadline(t *testing.T, a, b p2p.Transport) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if _, err := a.Call(ctx, b.Self(), protocol, nil); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := a.Call(ctx, b.Self(), Protocol, nil); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v, want DeadlineExceeded", err)
 	}
 	if err := receive(t, ended); !errors.Is(err, context.DeadlineExceeded) {
@@ -160,7 +160,7 @@ func carriesDeadline(t *testing.T, a, b p2p.Transport) {
 func honoursCancel(t *testing.T, a, b p2p.Transport) {
 	entered, release := make(chan struct{}), make(chan struct{})
 	defer close(release)
-	b.Handle(protocol, func(ctx context.Context, _ p2p.NodeID, _ []byte) ([]byte, error) {
+	b.Handle(Protocol, func(ctx context.Context, _ p2p.NodeID, _ []byte) ([]byte, error) {
 		close(entered)
 		<-release
 		return nil, nil
@@ -168,7 +168,7 @@ func honoursCancel(t *testing.T, a, b p2p.Transport) {
 	ctx, cancel := context.WithCancel(timeoutContext(t))
 	failed := make(chan error, 1)
 	go func() {
-		_, err := a.Call(ctx, b.Self(), protocol, nil)
+		_, err := a.Call(ctx, b.Self(), Protocol, nil)
 		failed <- err
 	}()
 	receive(t, entered)
@@ -181,7 +181,7 @@ func honoursCancel(t *testing.T, a, b p2p.Transport) {
 func sendsInOrder(t *testing.T, a, b p2p.Transport) {
 	const messages = 1000
 	arrived := make(chan uint32, messages)
-	b.Handle(protocol, func(_ context.Context, _ p2p.NodeID, message []byte) ([]byte, error) {
+	b.Handle(Protocol, func(_ context.Context, _ p2p.NodeID, message []byte) ([]byte, error) {
 		arrived <- binary.BigEndian.Uint32(message)
 		return nil, nil
 	})
@@ -196,23 +196,23 @@ func sendsInOrder(t *testing.T, a, b p2p.Transport) {
 }
 
 func limitsMessageSize(t *testing.T, a, b p2p.Transport) {
-	b.Handle(protocol, echo)
+	b.Handle(Protocol, echo)
 	largest := bytes.Repeat([]byte{7}, p2p.MaxMessage)
 	if reply := call(t, a, b.Self(), largest); !bytes.Equal(reply, largest) {
 		t.Errorf("a message of MaxMessage came back as another of %d bytes", len(reply))
 	}
 	tooLarge := append(largest, 7)
-	if _, err := a.Call(timeoutContext(t), b.Self(), protocol, tooLarge); !errors.Is(err, p2p.ErrTooLarge) {
+	if _, err := a.Call(timeoutContext(t), b.Self(), Protocol, tooLarge); !errors.Is(err, p2p.ErrTooLarge) {
 		t.Errorf("Call: got %v, want ErrTooLarge", err)
 	}
-	if err := a.Send(timeoutContext(t), b.Self(), protocol, tooLarge); !errors.Is(err, p2p.ErrTooLarge) {
+	if err := a.Send(timeoutContext(t), b.Self(), Protocol, tooLarge); !errors.Is(err, p2p.ErrTooLarge) {
 		t.Errorf("Send: got %v, want ErrTooLarge", err)
 	}
 }
 
 func copiesMessages(t *testing.T, a, b p2p.Transport) {
 	reply := []byte("reply")
-	b.Handle(protocol, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
+	b.Handle(Protocol, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		clear(request)
 		return reply, nil
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
+	"grapevine/p2p/bulk"
 	"grapevine/store"
 	"grapevine/store/fault"
 	"grapevine/store/ring"
@@ -150,13 +151,15 @@ func (s *Store) drop(h Held) error {
 	return err
 }
 
-// callTimeout is the timeout of one call. A node that exceeds it counts as unreachable.
+// callTimeout is how long a call may make no progress. Then its node counts as unreachable.
 const callTimeout = 10 * time.Second
 
 // callHedged calls nodes until wanted calls have succeeded, and returns the number of successes and
 // the errors of the other calls. It runs as many calls at once as are still needed, and starts one
-// more after each hedgeDelay. All calls have finished when it returns.
-func (s *Store) callHedged(ctx context.Context, nodes []p2p.NodeID, wanted int, hedgeDelay time.Duration, call func(context.Context, p2p.NodeID) error) (good int, errs []error) {
+// more at each tick of hedge. All calls have finished when it returns.
+func callHedged(
+	ctx context.Context, nodes []p2p.NodeID, wanted int, hedge *time.Ticker, call func(context.Context, p2p.NodeID) error,
+) (good int, errs []error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var calls sync.WaitGroup
 	defer calls.Wait()
@@ -171,7 +174,7 @@ func (s *Store) callHedged(ctx context.Context, nodes []p2p.NodeID, wanted int, 
 		nodes = nodes[1:]
 		waiting++
 		calls.Go(func() {
-			within, cancel := context.WithTimeout(ctx, callTimeout)
+			within, cancel := bulk.WithTimeout(ctx, callTimeout)
 			defer cancel()
 			err := call(within, node)
 			if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
@@ -183,8 +186,6 @@ func (s *Store) callHedged(ctx context.Context, nodes []p2p.NodeID, wanted int, 
 	for range wanted {
 		next()
 	}
-	slow := time.NewTicker(hedgeDelay)
-	defer slow.Stop()
 	for good < wanted && waiting > 0 {
 		select {
 		case err := <-results:
@@ -195,7 +196,7 @@ func (s *Store) callHedged(ctx context.Context, nodes []p2p.NodeID, wanted int, 
 			}
 			errs = append(errs, err)
 			next()
-		case <-slow.C:
+		case <-hedge.C:
 			next()
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"time"
 
 	"grapevine/p2p"
 	"grapevine/store"
@@ -65,7 +66,10 @@ func (s *Store) fetch(ctx context.Context, id store.BlockID) ([]byte, error) {
 	}
 	var mu sync.Mutex
 	var found []byte
-	good, errs := s.callHedged(ctx, s.others(r, r.PartitionOf(id.Slot())), 1, getHedgeDelay, func(ctx context.Context, node p2p.NodeID) error {
+	nodes := s.others(r, r.PartitionOf(id.Slot()))
+	hedge := time.NewTicker(getHedgeDelay)
+	defer hedge.Stop()
+	good, errs := callHedged(ctx, nodes, 1, hedge, func(ctx context.Context, node p2p.NodeID) error {
 		data, err := s.call(ctx, node, protoGet, id[:])
 		if err == nil && store.BlockIDOf(data) != id {
 			err = fmt.Errorf("blocks: %s sent the wrong content for %s", node.Short(), id)

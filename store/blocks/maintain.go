@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/p2p"
+	"grapevine/p2p/bulk"
 	"grapevine/store"
 	"grapevine/store/fault"
 	"grapevine/store/ring"
@@ -394,7 +395,7 @@ func (s *Store) send(ctx context.Context, node p2p.NodeID, id store.BlockID) err
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := bulk.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	_, err = s.call(ctx, node, protoPut, data)
 	return err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/p2p/bulk"
 	"grapevine/store"
 )
 
@@ -48,7 +49,11 @@ func (s *Store) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 	}
 	message := slices.Clone(data) // an abandoned call may still read it
 	nodes := slices.DeleteFunc(s.nodes(r, p), func(n p2p.NodeID) bool { return !s.alive(n) })
-	copies, errs := s.callHedged(ctx, nodes, wanted, putHedgeDelay, func(ctx context.Context, node p2p.NodeID) error {
+	hedge := time.NewTicker(putHedgeDelay)
+	defer hedge.Stop()
+	// The slow link may be this node's own, which another copy would only make slower.
+	sending := bulk.WithProgress(ctx, func() { hedge.Reset(putHedgeDelay) })
+	copies, errs := callHedged(sending, nodes, wanted, hedge, func(ctx context.Context, node p2p.NodeID) error {
 		if node == s.self {
 			return s.putLocal(id, data)
 		}

@@ -18,6 +18,9 @@ const (
 	protoHave = "blocks/have" // IDs -> one byte per ID, 1 if the node has the block
 )
 
+// BulkProtocols returns the protocols that carry blocks, for bulk.Wrap.
+func BulkProtocols() []string { return []string{protoPut, protoGet} }
+
 // maxRequestIDs is the maximum number of block IDs in a request.
 const maxRequestIDs = 4096
 

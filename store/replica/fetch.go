@@ -8,6 +8,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
+	"grapevine/p2p/bulk"
 	"grapevine/store"
 	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
@@ -19,6 +20,9 @@ const (
 	maxPage     = 192 << 10
 	dotOverhead = 192 // for each dot; see also wire.RowOverhead
 )
+
+// BulkProtocols returns the protocols that carry catch-up pages, for bulk.Wrap.
+func BulkProtocols() []string { return []string{protoFetch, protoSnapshot} }
 
 type fetchRequest struct {
 	Partition store.Partition `cbor:"1,keyasint"`
@@ -125,7 +129,7 @@ var errPruned = errors.New("replica: a snapshot must come first")
 func (ae *antiEntropy) fetchPage(
 	ctx context.Context, peer p2p.NodeID, p store.Partition, missing *causal.Vector, skip int,
 ) (*page, error) {
-	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
+	ctx, cancel := bulk.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	var reply fetchReply
 	request := fetchRequest{Partition: p, Missing: missing.Append(nil), Partial: true, Skip: skip}

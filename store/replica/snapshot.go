@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
+	"grapevine/p2p/bulk"
 	"grapevine/store"
 	"grapevine/store/fault"
 	"grapevine/store/replica/internal/inspect"
@@ -120,7 +121,7 @@ func (ae *antiEntropy) takeSnapshot(
 func (ae *antiEntropy) snapshotPage(
 	ctx context.Context, peer p2p.NodeID, request snapshotRequest,
 ) (*snapshotPage, error) {
-	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
+	ctx, cancel := bulk.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	var reply snapshotReply
 	if err := ae.net.call(ctx, peer, protoSnapshot, request, &reply); err != nil {

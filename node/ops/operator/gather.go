@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/p2p/bulk"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/archive"
@@ -32,6 +33,9 @@ const (
 	// partitionTimeout is the timeout for a whole partition.
 	partitionTimeout = 6 * time.Hour
 )
+
+// BulkProtocols returns the protocols that carry backups, for bulk.Wrap.
+func BulkProtocols() []string { return []string{protoPartitionChunk} }
 
 // Gatherer backs up the whole cluster from within a node. It reads local partitions directly, and
 // fetches the rest from other nodes over the peer streams.
@@ -200,7 +204,7 @@ func (g *Gatherer) sendPartition(ctx context.Context, to p2p.NodeID, request []b
 		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
 	}
 	pieces := bufio.NewWriterSize(chunkWriter(func(piece []byte) error {
-		ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
+		ctx, cancel := bulk.WithTimeout(ctx, chunkTimeout)
 		defer cancel()
 		_, err := g.transport.Call(ctx, to, protoPartitionChunk, append(request[2:10:10], piece...))
 		return err

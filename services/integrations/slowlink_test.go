@@ -1,0 +1,77 @@
+package integrations_test
+
+import (
+	"math/rand/v2"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/testnet/simcluster"
+)
+
+const twoMbit = 2_000_000 / 8 // in bytes per second
+
+// sound returns an audio file whose blocks all differ.
+func sound(size int) []byte {
+	b := make([]byte, size)
+	rand.NewChaCha8([32]byte{}).Read(b)
+	copy(b, "ID3\x04\x00\x00\x00\x00\x00\x00")
+	return b
+}
+
+// postsStayPrompt posts through node 0 while transfer runs, and checks that each post soon has two copies.
+func postsStayPrompt(w *simcluster.Simulation, transfer func()) {
+	var done atomic.Bool
+	var poster sync.WaitGroup
+	defer poster.Wait()
+	defer done.Store(true)
+	poster.Go(func() {
+		for ; !done.Load(); time.Sleep(300 * time.Millisecond) {
+			var reply client.Reply
+			began := time.Now()
+			_, err := w.As("ada", 0).Post(client.Capture(w.T.Context(), &reply), client.NewPost{Text: "hello"})
+			if took := time.Since(began); err != nil || reply.Copies < 2 || took > 500*time.Millisecond {
+				w.T.Errorf("a post has %d copies after %v: %v", reply.Copies, took, err)
+				return
+			}
+		}
+	})
+	transfer()
+}
+
+func TestAnUploadOverASlowLinkDoesNotDelayPosts(t *testing.T) {
+	simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+		who := w.SignUp(0, "uploader")
+		w.Net.SetUplink(w.Nodes[0].Name, twoMbit)
+		postsStayPrompt(w, func() {
+			const size = 12_000_000
+			began := time.Now()
+			reply := w.Transfer(http.StatusCreated, 0, who, "POST", "/v1/media", sound(size))
+			copies, took := reply.Header().Get("Grapevine-Copies"), time.Since(began)
+			if least := size * time.Second / twoMbit; copies != "2" || took > least*5/4 {
+				w.T.Errorf("the file has %s copies after %v, and the link needs %v", copies, took, least)
+			}
+			w.Settle() // the third owner fetches its copies
+		})
+	})
+}
+
+func TestANewNodeThatFillsUpOverASlowLinkDoesNotDelayPosts(t *testing.T) {
+	simcluster.WithCommunity(t, 2, func(w *simcluster.Simulation) {
+		w.Upload(0, sound(4_000_000))
+		w.Converge()
+		for _, n := range w.Nodes {
+			w.Net.SetUplink(n.Name, twoMbit)
+		}
+		postsStayPrompt(w, func() {
+			added := w.Add()
+			w.Converge()
+			if got, want := w.BlockCount(added), w.BlockCount(0); got != want {
+				w.T.Errorf("the new node has %d of %d blocks", got, want)
+			}
+		})
+	})
+}
