@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net"
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,6 +15,7 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/node/founding"
+	"grapevine/node/httpapi"
 	"grapevine/node/rotation"
 	"grapevine/p2p"
 	"grapevine/services/accounts/users"
@@ -106,9 +106,8 @@ type Deps struct {
 	RenewCertificate func(context.Context) apitypes.Certificate
 	// Reachable reports whether there is a connection to a peer; nil means Members.Alive.
 	Reachable func(p2p.NodeID) bool
-	// Block cuts the node off from all peers for which blocked returns true. Nil means
-	// that faults cannot be injected.
-	Block func(blocked func(p2p.NodeID) bool)
+	// Faults injects faults into the network. Nil means that this is not possible.
+	Faults httpapi.Faults
 	// CanAccept reports whether the API may accept another connection; nil means always.
 	CanAccept func() bool
 	// Yield is passed to replica.Config. It may be nil.
@@ -139,16 +138,6 @@ type Deps struct {
 	Web previews.Web
 	// S3 is required for --s3. Without it, no object is public.
 	S3 S3Front
-}
-
-// faults implements httpapi.Faults.
-type faults struct {
-	block func(blocked func(p2p.NodeID) bool)
-}
-
-// Block implements httpapi.Faults.
-func (f faults) Block(ids []string) {
-	f.block(func(id p2p.NodeID) bool { return slices.Contains(ids, string(id)) })
 }
 
 // initialCluster returns the cluster to create immediately, or nil if the node may have to join an

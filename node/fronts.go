@@ -31,8 +31,8 @@ func (n *Node) buildFronts(s integrationParts, b backupParts, d discoveryParts) 
 
 	api := n.apiConfig(s, b, d)
 	api.Gateway, api.Pages, api.Builds = gw, site, builds
-	if n.cfg.UnsafeFaults && n.deps.Block != nil {
-		api.Faults = faults{n.deps.Block}
+	if n.cfg.UnsafeFaults {
+		api.Faults = n.deps.Faults
 	}
 	v1, err := httpapi.New(api)
 	if err != nil {

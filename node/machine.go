@@ -95,7 +95,10 @@ func New(ctx context.Context, cfg config.Config, log *slog.Logger, options ...Op
 
 func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger, options []Option) error {
 	metrics := prometheus.NewRegistry()
-	deps := Deps{Block: m.block, CanAccept: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data, RemoteMedia: filepath.Join(cfg.Data, "remote-media")}
+	deps := Deps{
+		Faults: faults{m}, CanAccept: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"),
+		Uploads: cfg.Data, RemoteMedia: filepath.Join(cfg.Data, "remote-media"),
+	}
 	for _, option := range options {
 		option(&deps)
 	}
@@ -506,9 +509,14 @@ func (m *Machine) leave() error {
 	return m.swim.Close()
 }
 
-func (m *Machine) block(blocked func(p2p.NodeID) bool) {
-	m.host.Block(blocked)
-	m.swim.Block(blocked)
+// faults implements httpapi.Faults.
+type faults struct{ m *Machine }
+
+func (to faults) Inject(f apitypes.Faults) {
+	blocked := func(id p2p.NodeID) bool { return slices.Contains(f.Block, string(id)) }
+	to.m.host.Block(blocked)
+	to.m.swim.Block(blocked)
+	to.m.host.LimitUplink(f.Uplink)
 }
 
 // advertised returns the address at which others reach a listener on addr.

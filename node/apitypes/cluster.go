@@ -103,6 +103,8 @@ type Owner struct {
 // Faults is the body of POST /v1/unsafe/faults.
 type Faults struct {
 	Block []string `json:"block" nullable:"false" maxItems:"1024" doc:"IDs of the peers to cut this node off from; replaces the previous set."`
+	// Uplink is left out if it is 0, so that the previous release accepts the body.
+	Uplink int `json:"uplink,omitempty" minimum:"0" doc:"Bytes per second to all peers together; 0 for no limit."`
 }
 
 // Departure is the reply of POST /v1/cluster/leave and /v1/cluster/forget/{node}.

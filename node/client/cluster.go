@@ -34,10 +34,11 @@ func (c *Client) Locate(ctx context.Context, key string) (out Locate, err error)
 	return out, c.call(ctx, "GET", "/v1/cluster/locate?key="+url.QueryEscape(key), nil, &out)
 }
 
-// CutOff cuts the node off from the given peers and from no others. It needs the
+// SetFaults replaces the faults of the node's links to its peers. It needs the
 // operator token and a node that runs with --unsafe-faults.
-func (c *Client) CutOff(ctx context.Context, ids ...string) error {
-	return c.call(ctx, "POST", "/v1/unsafe/faults", Faults{Block: append([]string{}, ids...)}, nil)
+func (c *Client) SetFaults(ctx context.Context, f Faults) error {
+	f.Block = append([]string{}, f.Block...)
+	return c.call(ctx, "POST", "/v1/unsafe/faults", f, nil)
 }
 
 // CancelLeave keeps the node in the ring if it is still waiting to leave, and fails with 409 if it

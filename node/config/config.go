@@ -88,7 +88,7 @@ type Config struct {
 	LogLevel  string `name:"log-level" enum:"debug,info,warn,error" default:"info" placeholder:"LEVEL" help:"Lowest level to log: debug, info, warn or error. Requests are logged at debug, and at info if they take a second or more."`
 	LogFormat string `name:"log-format" enum:"text,json" default:"text" placeholder:"FORMAT" help:"Log format: text or json."`
 
-	UnsafeFaults bool `name:"unsafe-faults" help:"Allow the operator to cut this node off from others. For tests only."`
+	UnsafeFaults bool `name:"unsafe-faults" help:"Allow the operator to cut or slow down links to other nodes. For tests only."`
 
 	// OnReady, when not nil, is called once, when the node begins to serve.
 	OnReady func(Ready)

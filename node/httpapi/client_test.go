@@ -547,8 +547,9 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			_, err := c.Plan(ctx, ch)
 			return got(err, reflect.DeepEqual(w.changes, ch))
 		},
-		"CutOff": func() error { return c.With(client.WithToken(opToken)).CutOff(ctx, "node-b") },
-		"Block":  func() error { return c.With(client.WithToken(opToken)).CutOff(ctx, "node-b") },
+		"SetFaults": func() error {
+			return c.With(client.WithToken(opToken)).SetFaults(ctx, client.Faults{Block: []string{"node-b"}})
+		},
 	} {
 		if err := call(); err != nil {
 			t.Errorf("%s: %v", name, err)

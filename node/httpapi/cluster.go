@@ -323,9 +323,9 @@ func (a *api) planRoutes() {
 func (a *api) faultRoutes() {
 	register(a, operator, huma.Operation{
 		OperationID: "set-faults", Method: http.MethodPost, Path: "/v1/unsafe/faults",
-		Summary: "Cut this node off from peers", DefaultStatus: http.StatusNoContent, Hidden: true,
+		Summary: "Cut or slow down links to peers", DefaultStatus: http.StatusNoContent, Hidden: true,
 	}, func(_ context.Context, in *struct{ Body apitypes.Faults }) (*struct{}, error) {
-		a.Faults.Block(in.Body.Block)
+		a.Faults.Inject(in.Body)
 		return nil, nil
 	})
 }

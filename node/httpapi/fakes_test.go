@@ -433,7 +433,7 @@ func (f fakeCluster) Finalize(ctx context.Context) (client.Upgrade, error) {
 func (f fakeCluster) Repair(ctx context.Context) error {
 	return f.do(ctx, social.Identity{}, social.PageRequest{})
 }
-func (f fakeCluster) Block(ids []string) { f.blocked = ids }
+func (f fakeCluster) Inject(faults apitypes.Faults) { f.blocked = faults.Block }
 
 // limitPosts sets the limit on posting.
 func limitPosts(perMinute int) func(*Config) {

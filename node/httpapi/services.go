@@ -216,9 +216,8 @@ type Cluster interface {
 	Repair(ctx context.Context) error
 }
 
-// Faults cuts the node off from peers.
+// Faults cuts or slows down the node's links to peers.
 type Faults interface {
-	// Block replaces the set of peers that the node cannot reach and that cannot
-	// reach it.
-	Block(ids []string)
+	// Inject replaces the faults in force.
+	Inject(apitypes.Faults)
 }

@@ -32,6 +32,8 @@ var errOtherSecret = errors.New("libp2pnet: the peer has another secret")
 
 // privateNetwork has the pre-shared keys, and the connections that use one. It is safe for concurrent use.
 type privateNetwork struct {
+	uplink uplink
+
 	mu    sync.Mutex
 	keys  [][32]byte // the first is for dialling
 	conns map[*privateConn]origin
@@ -147,6 +149,7 @@ func (c *privateConn) Write(b []byte) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	c.network.uplink.wait(len(b))
 	return conn.Write(b)
 }
 

@@ -209,5 +209,5 @@
 # Log format: text or json.
 #log-format: "text"
 
-# Allow the operator to cut this node off from others. For tests only.
+# Allow the operator to cut or slow down links to other nodes. For tests only.
 #unsafe-faults: false

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"grapevine/node/client"
 )
 
 // ParseGroups reads groups of node names such as A,B|C.
@@ -63,7 +65,7 @@ func (s State) ids(indices []int) []string {
 }
 
 // Partition cuts all links between groups of nodes, given by index. Without groups it
-// restores all links.
+// restores all links. It also ends the limits of uplinks.
 func (c *Cluster) Partition(ctx context.Context, groups [][]int) error {
 	err := c.update(func(s *State) error {
 		s.Groups = groups
@@ -83,7 +85,7 @@ func (c *Cluster) cut(ctx context.Context) error {
 		if failed != nil {
 			return failed
 		}
-		err = errors.Join(err, api.CutOff(ctx, s.ids(s.CutFrom(node.Index))...))
+		err = errors.Join(err, api.SetFaults(ctx, client.Faults{Block: s.ids(s.CutFrom(node.Index))}))
 		api.Close()
 	}
 	return err
