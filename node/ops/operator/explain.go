@@ -407,7 +407,7 @@ func (e *explanation) judgeCopies(m mergedRow, name string, say func(string, ...
 	kept, behind := true, []string{}
 	for _, h := range m.copies {
 		same := slices.Equal(h.rows[m.at].Append(nil), final)
-		kept = kept && (h.Role != roleOwner || h.rows[m.at].IsZero())
+		kept = kept && (h.Role != roleOwner || isBlank(h.rows[m.at]))
 		if h.Role == roleOwner && !same {
 			behind = append(behind, p2p.NodeID(h.Node).Short())
 		}

@@ -46,7 +46,13 @@ func mergeHeld(key store.Key, at int, answers []*held) mergedRow {
 
 // touched reports whether any node has a record of the row.
 func (m mergedRow) touched() bool {
-	return slices.ContainsFunc(m.copies, func(h *held) bool { return !h.rows[m.at].IsZero() })
+	return slices.ContainsFunc(m.copies, func(h *held) bool { return !isBlank(h.rows[m.at]) })
+}
+
+// isBlank reports whether a row has nothing to show. The time of a removal alone would tell of an unfollow or a block.
+func isBlank(row crdt.Row) bool {
+	row.RemovedAt = 0
+	return row.IsZero()
 }
 
 // agreed reports whether all owners that answered have the same copy.

@@ -26,14 +26,16 @@ func (s *Service) MuteThread(ctx context.Context, who social.Identity, id string
 		if err != nil {
 			return fmt.Errorf("read muted threads of %s: %w", who.User, err)
 		}
-		var ms []store.Mutation
-		if !slices.ContainsFunc(muted, func(e store.Entry) bool { return e.Key == key }) { // an existing mute keeps its time
-			ms = append(ms, store.Mutation{Key: key, Op: store.Put})
-			for _, e := range muted[min(len(muted), social.MaxMutedThreads-1):] {
-				ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+		further := []store.Mutation{schema.Set(schema.User(who.User), schema.Flag(schema.FieldFilters, true))}
+		for _, e := range muted[min(len(muted), social.MaxMutedThreads-1):] {
+			if e.Key != key {
+				further = append(further, store.Mutation{Key: e.Key, Op: store.Remove})
 			}
 		}
-		return s.mark(tx, append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldFilters, true)))...)
+		if _, err := txn.Affirm(tx, s.rows, store.Mutation{Key: key}, further...); err != nil {
+			return fmt.Errorf("mute a thread: %w", err)
+		}
+		return nil
 	})
 }
 

@@ -66,7 +66,8 @@ var (
 		Switched: true})
 	FamilyBlocklist = family(Kind{Number: 108, Name: "subscriptions to block lists", Key: Parts{label("community"), label("subscription")},
 		Origin: source, Lifetime: never, Handler: nobody,
-		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
+		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts,
+		Switched: true})
 	FamilyBlocklistEntry = family(Kind{Number: 109, Name: "entries of block lists", Key: Parts{label("community"), label("subscription"), label("domain")},
 		Origin: source, Lifetime: never, Handler: nobody, Sync: everyChange,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})

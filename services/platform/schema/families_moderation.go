@@ -84,7 +84,8 @@ var (
 // Who moderates, and the causes of notifications of moderation.
 var (
 	FamilyRole = family(Kind{Number: 224, Name: "role", Key: Parts{userID("user"), label("community")},
-		Origin: from(FamilyUser), Lifetime: withAccount, Handler: leader})
+		Origin: from(FamilyUser), Lifetime: withAccount, Handler: leader,
+		Switched: true})
 	FamilyStaff = family(Kind{Number: 225, Name: "moderators", Key: Parts{label("community"), userID("user")},
 		Origin: reverseOf(FamilyRole), Lifetime: withAccount, Handler: leader, Sync: everyChange})
 	FamilySignUpSent = family(Kind{Number: 226, Name: "moderators told of the sign-up", Key: Parts{userID("user"), userID("moderator")},
