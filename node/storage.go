@@ -69,7 +69,7 @@ func (n *Node) openStore() error {
 		CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
 		Indexes:    schema.Indexes(), AllHaveIndexes: n.allHaveIndexes,
 		Stages: fanout.Stages(), Rules: rules.Version, Container: schema.Container,
-		Now: n.deps.Now, Log: n.log, Metrics: n.metrics,
+		Now: n.deps.Now, Log: n.log, Metrics: n.metrics, MinCopies: func() int { return n.settings.Current().MinCopies },
 	})
 	if err != nil {
 		return err

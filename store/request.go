@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/binary"
@@ -23,7 +24,7 @@ const (
 
 // Default and All are special values of Request.Durability.
 const (
-	Default = 0  // two copies, or as many as there are reachable owners
+	Default = 0  // two copies, or one if the operator or a small ring allows it and there is no other
 	All     = -1 // every owner
 )
 
@@ -33,7 +34,7 @@ const (
 type Request struct {
 	Consistency Consistency
 	// Durability is the number of durable copies a write must have for the call
-	// to succeed, or Default or All. A default write succeeds with fewer.
+	// to succeed, or Default or All.
 	Durability int
 	// ID identifies the client's request in the logs of all nodes that take part in it.
 	// It has at most MaxRequestID bytes, may be empty, and is set before the first read
@@ -105,9 +106,11 @@ func WithRequest(ctx context.Context, r *Request) context.Context {
 	return context.WithValue(ctx, requestKey{}, r)
 }
 
-// WithSession is like WithRequest for a new Request, which begins with a copy of ctx's session.
+// WithSession is like WithRequest for a new Request, which begins with a copy of ctx's session. It inherits the
+// Durability, unless it has one.
 func WithSession(ctx context.Context, next *Request) context.Context {
 	if r := RequestOf(ctx); r != nil {
+		next.Durability = cmp.Or(next.Durability, r.Durability)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		for _, w := range r.session {

@@ -29,7 +29,7 @@ func flagSections() []flagSection {
 		}},
 		{"Email", []string{"smtp", "smtp-password-file", "mail-from", "mail-templates"}},
 		{"Backups", []string{"backup-to", "backup-every", "backup-keep", "backup-without-files", "backup-recipients"}},
-		{"Copies of the data", []string{"copies", "zone", "weight", "replace-after", "partition-bits"}},
+		{"Copies of the data", []string{"copies", "min-copies", "zone", "weight", "replace-after", "partition-bits"}},
 		{"Caches", []string{"cache-mb", "file-cache", "remote-media-mb"}},
 		{"Limits", []string{
 			"signups-per-minute", "posts-per-minute", "max-upload-mb", "max-megapixels", "max-in-flight", "max-streams",

@@ -24,7 +24,10 @@ const (
 
 // LiveSettings returns the settings that the cluster can store, and that take effect at once.
 func LiveSettings() []string {
-	return []string{"smtp", "mail-from", "link-previews", "backup-to", "backup-every", "backup-keep", "backup-without-files", "backup-recipients"}
+	return []string{
+		"smtp", "mail-from", "link-previews", "min-copies",
+		"backup-to", "backup-every", "backup-keep", "backup-without-files", "backup-recipients",
+	}
 }
 
 // StartSettings returns the settings that the cluster can store, and that take effect when a node starts.

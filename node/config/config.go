@@ -36,6 +36,8 @@ type Config struct {
 	Edge   bool   `name:"edge" help:"Run as an edge node, which serves all requests but stores only caches. It can be stopped at any time. Requires --join or --join-token."`
 	Copies int    `name:"copies" default:"3" placeholder:"N" help:"Number of nodes that store each piece of data. The first node sets it for the whole cluster; grapevine ring set changes it."`
 
+	MinCopies int `name:"min-copies" default:"2" placeholder:"N" help:"Number of disks that must have a write before it is confirmed: 2 or 1. With 1, a node that reaches no other accepts writes, which are lost with its disk. A cluster of one or two nodes, or with one copy, always does."`
+
 	ReplaceAfter time.Duration `name:"replace-after" default:"1h" placeholder:"TIME" help:"When another node has been down for this long, the rest make up its copies. It can still return. 0 means never. The shortest time of all nodes applies."`
 
 	PartitionBits int `name:"partition-bits" default:"8" placeholder:"B" help:"The data is split into 2^B partitions. The first node sets this for the whole cluster, and it cannot be changed."`
@@ -148,7 +150,7 @@ func Default(data string) Config {
 		Data: data, HTTP: "127.0.0.1:0", P2P: "127.0.0.1:0", Gossip: "127.0.0.1:0",
 		Weight: 100, Copies: 3, PartitionBits: 8, MaxInFlight: 2048, MaxStreams: 16384, FileCache: 1024, MaxUploadMB: 100, RemoteMediaMB: 1024, MaxMegapixels: 50,
 		BackupEvery: 24 * time.Hour, BackupKeep: 7, DNSName: "grapevine.", LogLevel: "info", LogFormat: "text",
-		ACMEDirectory: letsEncrypt, PublicHTTP: ":80", ReplaceAfter: time.Hour,
+		ACMEDirectory: letsEncrypt, PublicHTTP: ":80", ReplaceAfter: time.Hour, MinCopies: 2,
 	}
 }
 

@@ -26,7 +26,7 @@ func TestVerifyReportsAllErrorsAtOnce(t *testing.T) {
 	c := config.Config{
 		HTTP: "localhost", P2P: "host:http", Gossip: ":70000", Advertise: "host:1",
 		Join: []string{"host:0", ":7402", "ok:7402"}, Zone: "a b", Weight: config.MaxWeight + 1,
-		Copies: 8, PartitionBits: -1, MaxInFlight: 0, LogLevel: "loud", LogFormat: "xml",
+		Copies: 8, MinCopies: 2, PartitionBits: -1, MaxInFlight: 0, LogLevel: "loud", LogFormat: "xml",
 	}
 	err := c.Verify()
 	if err == nil {

@@ -99,6 +99,8 @@ func (v *verifier) ring() {
 	}
 	v.wrong(c.Edge && len(c.Join) == 0 && c.JoinToken == "", "edge", "needs --join: specify nodes of the cluster that this one should serve")
 	v.wrong(c.Copies < 1 || c.Copies > MaxCopies, "copies", "%d must be 1 to %d; 3 survives the loss of two disks", c.Copies, MaxCopies)
+	v.wrong(c.MinCopies != 1 && c.MinCopies != 2, "min-copies",
+		"%d must be 1 or 2; a request can ask for more with durability=N", c.MinCopies)
 	v.wrong(c.ReplaceAfter != 0 && c.ReplaceAfter < time.Second, "replace-after",
 		"%v must be at least one second, or 0 for never", c.ReplaceAfter)
 	v.wrong(c.PartitionBits < 1 || c.PartitionBits > MaxPartitionBits, "partition-bits", "%d must be 1 to %d; 8 makes 256 partitions", c.PartitionBits, MaxPartitionBits)

@@ -100,7 +100,8 @@ func (h backupHost) Commit(ctx context.Context, p store.Partition, step backup.S
 	if local.err != nil || len(local.delta.rows) == 0 {
 		return 0, 0, local.err
 	}
-	receipt, err := h.replicator.waitCopies(ctx, store.Receipt{Copies: 1}, local.delivery, durability)
+	g := h.replicator.goalFor(durability)
+	receipt, err := h.replicator.waitCopies(ctx, store.Receipt{Copies: 1}, local.delivery, g)
 	return len(local.delta.rows), receipt.Copies, err
 }
 

@@ -58,6 +58,7 @@ func content(r crdt.Row) string {
 
 // writeMixedRows writes every kind of row to the cluster, including one with two births.
 func writeMixedRows(c *cluster) {
+	c.takesOne.Store(true)
 	for i := range 40 {
 		ctx := store.WithRequest(context.Background(), new(store.Request)) // one session, which sees its own writes
 		k := key(i*1600, fmt.Sprint("row ", i))

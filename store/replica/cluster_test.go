@@ -57,6 +57,8 @@ type cluster struct {
 	ahead atomic.Int64
 	// public is Config.Public for nodes that start.
 	public func(store.Family, crdt.Row) bool
+	// takesOne, once set, lets all nodes confirm a write with one copy.
+	takesOne atomic.Bool
 }
 
 type node struct {
@@ -154,6 +156,12 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		Indexed: c.indexed, Defaults: defaults,
 		Indexes: cmp.Or(c.derives, byValue(1)), AllHaveIndexes: func() bool { return !c.unused.Load() },
 		Public: c.public,
+		MinCopies: func() int {
+			if c.takesOne.Load() {
+				return 1
+			}
+			return 2
+		},
 		Container: func(k store.Key) (store.Key, bool) {
 			return key(int(k.Slot), "container"), k.Family == contained
 		},

@@ -47,6 +47,7 @@ func TestARowThatSurvivesAsAHintKeepsItsContainer(t *testing.T) {
 
 func TestALateRowDoesNotBringItsContainerBack(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
+		c.takesOne.Store(true)
 		container, row := key(1, "container"), store.Key{Slot: 1, Family: contained, Sort: "row"}
 		c.write(c.t.Context(), id(0), put(container, ""))
 		c.settle()

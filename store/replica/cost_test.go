@@ -2,6 +2,7 @@ package replica_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -268,7 +269,8 @@ func TestCancelledWriteStopsWaitingForCopies(t *testing.T) {
 		defer cancel()
 		began := time.Now()
 		receipt, err := c.on(id(0)).Write(ctx, put(key(0, "gone"), "v"))
-		if took := time.Since(began); err != nil || receipt.Copies != 1 || took > 50*time.Millisecond {
+		took := time.Since(began)
+		if !errors.Is(err, store.ErrDurability) || receipt.Copies != 1 || took > 50*time.Millisecond {
 			t.Errorf("%d copies after %s, %v", receipt.Copies, took, err)
 		}
 	})

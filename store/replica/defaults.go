@@ -19,23 +19,6 @@ func (wp *writePath) waitsForAll(w store.Write) bool {
 	})
 }
 
-// writeToAll makes a write with the durability All, and judges the result by the durability that ctx asks for.
-func writeToAll(ctx context.Context, write func(context.Context) (store.Receipt, error)) (store.Receipt, error) {
-	asked := store.RequestOf(ctx)
-	all, wanted := &store.Request{Durability: store.All, ID: asked.Name()}, store.Default
-	if asked != nil {
-		wanted, all.OnCommit = asked.Durability, asked.OnCommit
-	}
-	receipt, err := write(store.WithSession(ctx, all))
-	if errors.Is(err, store.ErrDurability) && wanted != store.All && receipt.Copies >= wanted {
-		err = nil
-	}
-	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
-		asked.Record(receipt)
-	}
-	return receipt, err
-}
-
 func withQuorum(ctx context.Context) context.Context {
 	return store.WithSession(ctx, &store.Request{Consistency: store.Quorum})
 }

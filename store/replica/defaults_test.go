@@ -72,6 +72,7 @@ func TestFamilyDecidesWhetherALaggingOwnerAsksAMajority(t *testing.T) {
 
 func TestDefaultsOfFamiliesNeedNoMajority(t *testing.T) {
 	withFarOwner(t, func(c *cluster, slot store.Slot) {
+		c.takesOne.Store(true)
 		kept, removed := store.Key{Slot: slot, Family: preferring, Sort: "k"}, store.Key{Slot: slot, Family: syncing, Sort: "k"}
 		c.write(request(), id(0), put(kept, "v"))
 		c.write(request(), id(0), put(removed, "v"))

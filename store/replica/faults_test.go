@@ -19,6 +19,7 @@ import (
 // partitions, and reads the writes that only this owner had acknowledged.
 func TestWritesOfReplacedOwnerAreHandedOver(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
+		c.takesOne.Store(true)
 		ctx := context.Background()
 		c.net.Partition([]p2p.NodeID{id(0)}, []p2p.NodeID{id(1), id(2), id(3)})
 		time.Sleep(2 * time.Second)

@@ -45,7 +45,7 @@ func (wp *writePath) handleFlushAfter(
 // waitCopiesAndFlush is waitCopies for a write to all owners. It asks them to flush at the same time, which
 // saves a round trip. Unless all of them do, the receipt leaves the flush to afterWrite.
 func (wp *writePath) waitCopiesAndFlush(
-	ctx context.Context, receipt store.Receipt, d *delivery, w store.Write,
+	ctx context.Context, receipt store.Receipt, d *delivery, w store.Write, g goal,
 ) (store.Receipt, error) {
 	written := causal.NewVector()
 	written.AddRange(receipt.Dot.Replica, causal.Range{First: receipt.Dot.Seq, Last: receipt.Dot.Seq})
@@ -55,7 +55,7 @@ func (wp *writePath) waitCopiesAndFlush(
 	owners := place.ring.Owners(receipt.Partition)
 	unreachable := func(owner p2p.NodeID) bool { return !wp.net.alive(owner) }
 	if len(request.Groups) == 0 || slices.ContainsFunc(owners, unreachable) {
-		return wp.replicator.waitCopies(ctx, receipt, d, store.All)
+		return wp.replicator.waitCopies(ctx, receipt, d, g)
 	}
 	within, cancel := context.WithTimeout(ctx, stream.LeaseTime)
 	defer cancel()
@@ -69,7 +69,7 @@ func (wp *writePath) waitCopiesAndFlush(
 			return err
 		})
 	}
-	receipt, err := wp.replicator.waitCopies(ctx, receipt, d, store.All)
+	receipt, err := wp.replicator.waitCopies(ctx, receipt, d, g)
 	receipt.Flushed = flushes.Wait() == nil && wp.placement.Load() == place // a new owner was not asked
 	return receipt, err
 }
@@ -77,15 +77,12 @@ func (wp *writePath) waitCopiesAndFlush(
 // afterWrite runs after a write that this node requested. It makes this node's next reads of the
 // partition renew their lease first. For a write to all owners, it also waits until no node serves
 // the old rows from its cache.
-func (cs *changeStream) afterWrite(ctx context.Context, p store.Partition, w store.Write, receipt store.Receipt) {
-	r := store.RequestOf(ctx)
-	if r == nil {
-		return
-	}
-	if r.Brief && !cs.stores(p) {
+func (cs *changeStream) afterWrite(ctx context.Context, w store.Write, receipt store.Receipt, toAll bool) {
+	p := cs.partitionOf(w.Mutations[0].Key.Slot)
+	if r := store.RequestOf(ctx); r != nil && r.Brief && !cs.stores(p) {
 		cs.subscriber.Wrote(p)
 	}
-	if r.Durability == store.All && !receipt.Flushed {
+	if toAll && !receipt.Flushed {
 		cs.flushOwners(ctx, p, cs.cachedGroups(w))
 	}
 }

@@ -124,6 +124,7 @@ func TestCatchUpHandlesWriteWhoseRowsExceedMessageLimit(t *testing.T) {
 func TestAChangeThatCameWithAnInterruptedFetchReachesTheOtherOwner(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(c *cluster) {
+		c.takesOne.Store(true)
 		changed := key(0, "a")
 		c.crash(id(2))
 		c.write(c.t.Context(), id(0), put(changed, "old"))

@@ -173,6 +173,7 @@ func TestLongAbsentNodeLearnsOfPrunedRemovals(t *testing.T) {
 // copy, on a node that the others then forgot.
 func TestForgottenNodesWritesAreRecoveredWhenItReturns(t *testing.T) {
 	simulate(t, 4, lan, func(c *cluster) {
+		c.takesOne.Store(true)
 		ctx := context.Background()
 		c.net.Partition([]p2p.NodeID{id(3)}, []p2p.NodeID{id(0), id(1), id(2)})
 		time.Sleep(2 * time.Second)
@@ -396,6 +397,7 @@ func TestRestoredDiskReusesNoDot(t *testing.T) {
 	for _, cut := range []bool{false, true} {
 		t.Run(fmt.Sprint("cut off ", cut), func(t *testing.T) {
 			simulate(t, 3, lan, func(c *cluster) {
+				c.takesOne.Store(true)
 				ctx := context.Background()
 				old := c.nodes[id(0)].db.Clone()
 				written := map[store.Key]string{}

@@ -61,6 +61,7 @@ func loadLog(snapshot store.Snapshot, _ *placement, partitions []*partition) err
 		}
 		if p := partitions[id]; !p.rec.dropping {
 			p.vector.Add(d)
+			p.unconfirmed.Add(d)
 			p.ending.AddRange(d.Replica, causal.Range{First: 1, Last: d.Seq})
 			p.stats.logged++
 		}

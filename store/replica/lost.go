@@ -118,7 +118,7 @@ const firstRowsPerWrite = 128
 func (wp *writePath) putHere(ctx context.Context, w store.Write) error {
 	p, size, err := wp.admit(&w)
 	if err == nil {
-		_, err = wp.asHint(ctx, p, w, size, wire.Demand{}, 1, time.Time{})
+		_, err = wp.asHint(ctx, p, w, size, wire.Demand{}, wp.replicator.goalFor(1), time.Time{})
 	}
 	if errors.Is(err, wire.ErrNotServing) { // this node has just started
 		return store.ErrUnavailable

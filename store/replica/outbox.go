@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/store"
 	"grapevine/store/watermark"
 )
 
@@ -20,6 +21,8 @@ const (
 	deliveryLife  = 10 * time.Second     // after this only anti-entropy delivers a batch
 	minAckTimeout = 3 * backgroundLinger // a batch and its acknowledgement may both be held back
 	maxAckTimeout = time.Second
+	minPatience   = 500 * time.Millisecond // longer than a round trip between continents
+	maxPatience   = 1500 * time.Millisecond
 	pushers       = 8 // concurrent direct pushes to one peer
 )
 
@@ -29,20 +32,22 @@ type delivery struct {
 	set     *ownerSet
 	batch   batch
 	size    int             // in bytes: an estimate while open, then the size of message
+	began   time.Time       // when its first write was committed
 	urgency urgency         // of its most urgent write
 	span    *watermark.Span // set before it is sealed; then guarded by outbox.mu
 
 	message []byte        // nil while open
+	writes  []store.Seen  // in message
 	sent    time.Time     // when it was sealed
 	sealed  chan struct{} // closed when it is sealed
 
 	mu          sync.Mutex
-	acked       map[p2p.NodeID]bool        // node that has it on disk -> whether that copy counts
-	copied      bool                       // at least one copy in acked counts
-	refusers    []p2p.NodeID               // peers that cannot store it now, and so serve none of its rows
-	hintHolders map[p2p.NodeID]holderState // asked to hold it for unreachable owners
-	progress    chan struct{}              // closed and replaced when copies may have changed
-	nudge       *time.Timer                // closes the first progress channel; nil once that is closed
+	acked       map[p2p.NodeID]bool       // node that has it on disk -> whether it is caught up
+	copied      bool                      // an owner in acked is caught up
+	refusers    []p2p.NodeID              // peers that cannot store it now, and so serve none of its rows
+	hintHolders map[p2p.NodeID]hintHolder // asked to hold it for slow or unreachable owners
+	progress    chan struct{}             // closed and replaced when copies may have changed
+	nudge       *time.Timer               // closes the first progress channel; nil once that is closed
 }
 
 // nudgeAfter is how long writes wait for their copies before they start their own timer and check
@@ -51,7 +56,7 @@ const nudgeAfter = 50 * time.Millisecond
 
 func newDelivery(set *ownerSet, b batch, u urgency) *delivery {
 	d := &delivery{
-		set: set, batch: b, urgency: u, sealed: make(chan struct{}),
+		set: set, batch: b, began: time.Now(), urgency: u, sealed: make(chan struct{}),
 		acked: map[p2p.NodeID]bool{}, progress: make(chan struct{}),
 	}
 	d.mu.Lock()
@@ -80,36 +85,6 @@ func (d *delivery) recheck() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.wake()
-}
-
-// copies returns how many durable copies there are, including this node's, and how many are
-// possible with the reachable nodes. It does not count future owners or nodes that have not caught
-// up. Hint holders count unless ownersOnly is set.
-func (d *delivery) copies(alive func(p2p.NodeID) bool, ownersOnly bool) (have, possible int, progress <-chan struct{}) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	have, possible = 1, 1
-	for _, o := range d.set.owners {
-		counts, acked := d.acked[o]
-		switch {
-		case counts:
-			have++
-			possible++
-		case !acked && alive(o):
-			possible++
-		}
-	}
-	for peer, state := range d.hintHolders {
-		switch {
-		case ownersOnly:
-		case state == holding:
-			have++
-			possible++
-		case state == asked && alive(peer):
-			possible++
-		}
-	}
-	return have, possible, d.progress
 }
 
 // ack records an acknowledgement and reports whether it is the first.
@@ -167,6 +142,7 @@ func (d *delivery) refused(by p2p.NodeID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.refusers = append(d.refusers, by)
+	d.wake()
 }
 
 func (d *delivery) wasRefusedBy(peer p2p.NodeID) bool {
@@ -213,17 +189,38 @@ func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *deliv
 	defer o.mu.Unlock()
 	d = o.open[set]
 	if d == nil || d.size+size > maxBatchBytes {
-		o.next++
-		d = newDelivery(set, start(), l.urgency)
-		d.batch.number = o.next
-		o.pending[o.next], o.open[set], isNew = d, d, true
-		o.order = append(o.order, d)
+		d, isNew = o.begin(set, start(), l.urgency), true
+		o.open[set] = d
 	}
 	d.batch.deltas = append(d.batch.deltas, l.delta)
 	d.urgency = min(d.urgency, l.urgency)
 	d.size += size
 	o.bytes += size
 	return d, isNew
+}
+
+// addWhole creates a delivery that accepts no further deltas. The caller must have it dispatched.
+func (o *outbox) addWhole(set *ownerSet, b batch, deltas []delta) *delivery {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	b.deltas = deltas
+	return o.begin(set, b, allPeers)
+}
+
+// begin creates a delivery. The caller holds mu.
+func (o *outbox) begin(set *ownerSet, b batch, u urgency) *delivery {
+	o.next++
+	b.number = o.next
+	d := newDelivery(set, b, u)
+	o.pending[o.next], o.order = d, append(o.order, d)
+	return d
+}
+
+// patience returns how long a write relies on a node before it asks another to hold it.
+func (o *outbox) patience() time.Duration {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return min(max(4*o.latency, minPatience), maxPatience)
 }
 
 // seal encodes a delivery and closes it to further deltas. If the outbox is too large, it
@@ -236,6 +233,10 @@ func (o *outbox) seal(d *delivery, now time.Time) {
 	}
 	o.encoded = d.batch.append(o.encoded[:0])
 	d.message, d.sent = slices.Clone(o.encoded), now
+	d.writes = make([]store.Seen, len(d.batch.deltas))
+	for i, delta := range d.batch.deltas {
+		d.writes[i] = store.Seen{Partition: delta.partition, Dot: delta.dot}
+	}
 	d.batch.deltas = nil
 	o.bytes += len(d.message) - d.size
 	d.size = len(d.message)

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -57,6 +58,8 @@ type partition struct {
 	// theirs holds a lower bound of each peer's vector, valid as long as the peer keeps its disk.
 	theirs   map[p2p.NodeID]*causal.Vector
 	transfer *inspect.Progress // in progress, or nil
+	// unconfirmed has the dots that no other disk is known to have. After a start, those are all logged ones.
+	unconfirmed causal.Vector
 
 	// fetching is held while fetching from a peer, so that nothing is transferred twice.
 	fetching sync.Mutex
@@ -117,6 +120,59 @@ func (p *partition) hasSeen(peer p2p.NodeID, theirs *causal.Vector) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.theirs[peer] = theirs
+	p.confirmed(theirs)
+}
+
+// coordinates records a write before it is committed, and so before any read can see it.
+func (p *partition) coordinates(d causal.Dot) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unconfirmed.Add(d)
+}
+
+// copied records that another disk has a write.
+func (p *partition) copied(d causal.Dot) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.unconfirmed.Contains(d) {
+		var dots causal.Vector
+		dots.Add(d)
+		p.confirmed(&dots)
+	}
+}
+
+// confirmed records that another disk has some writes. The caller holds mu.
+func (p *partition) confirmed(dots *causal.Vector) {
+	if !p.unconfirmed.Empty() {
+		p.unconfirmed = *dots.Missing(&p.unconfirmed)
+	}
+}
+
+// unconfirmedDots returns the dots that no other disk is known to have, or nil if there are none.
+func (p *partition) unconfirmedDots() *causal.Vector {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.unconfirmed.Empty() {
+		return nil
+	}
+	return p.unconfirmed.Clone()
+}
+
+// lackedBy returns the logged dots that all of some peers may lack or, with byAny, one of them.
+func (p *partition) lackedBy(peers []p2p.NodeID, byAny bool) *causal.Vector {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	logged := p.rec.base.Missing(p.vector)
+	all, some := logged, causal.NewVector()
+	for _, peer := range peers {
+		theirs := cmp.Or(p.theirs[peer], causal.NewVector())
+		all = theirs.Missing(all)
+		some.Merge(theirs.Missing(logged))
+	}
+	if byAny && len(peers) > 0 {
+		return some
+	}
+	return all
 }
 
 // forget discards the recorded state of a peer whose disk is gone.
@@ -135,6 +191,9 @@ func (p *partition) equals(peer p2p.NodeID, digest uint64) {
 	defer p.mu.Unlock()
 	if p.digest == digest && p.stats.logged > 0 {
 		p.theirs[peer] = p.vector.Clone()
+	}
+	if p.digest == digest {
+		p.confirmed(p.vector)
 	}
 }
 
@@ -213,6 +272,7 @@ func (p *partition) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.vector, p.digest, p.stats = causal.NewVector(), 0, stats{}
+	p.unconfirmed.Clear()
 	p.markStale()
 }
 

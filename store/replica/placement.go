@@ -24,6 +24,8 @@ type placement struct {
 	replicas map[causal.Replica]bool
 	// members has their ids.
 	members map[p2p.NodeID]bool
+	// isSmall means that there are at most two members, or that the ring keeps one copy.
+	isSmall bool
 }
 
 // ownerSet is the set of nodes that store some partitions.
@@ -45,12 +47,13 @@ func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 			pl.replicas[m.Replica], pl.members[m.Node] = true, true
 		}
 	}
-	sets := map[string]*ownerSet{}
+	sets, hasOneCopy := map[string]*ownerSet{}, true
 	for i := range n {
 		p := store.Partition(i)
 		owners, coming := r.Owners(p), r.FutureOwners(p)
 		pl.own[i] = slices.Contains(owners, self)
 		pl.hold[i] = pl.own[i] || slices.Contains(coming, self)
+		hasOneCopy = hasOneCopy && len(owners)+len(coming) <= 1
 		key := joinIDs(owners) + "|" + joinIDs(coming)
 		if sets[key] == nil {
 			sets[key] = newOwnerSet(owners, coming, self)
@@ -58,6 +61,7 @@ func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 		}
 		pl.sets[i] = sets[key]
 	}
+	pl.isSmall = len(pl.members) <= 2 || r.Copies() == 1 || hasOneCopy
 	slices.Sort(pl.owners)
 	pl.owners = slices.Compact(pl.owners)
 	at, _ := slices.BinarySearch(pl.owners, self)

@@ -21,6 +21,7 @@ type writeRequest struct {
 	ID         string       `cbor:"4,keyasint,omitempty"`
 	Checks     []wire.Check `cbor:"5,keyasint,omitempty"`
 	Until      int64        `cbor:"6,keyasint,omitempty"` // the end of its lease, in Unix microseconds
+	TakesOne   bool         `cbor:"7,keyasint,omitempty"` // see goal
 }
 
 type writeReply struct {
@@ -31,6 +32,7 @@ type writeReply struct {
 	Exists    bool            `cbor:"5,keyasint"` // store.ErrExists
 	Flushed   bool            `cbor:"6,keyasint,omitempty"`
 	ExpiredAt int64           `cbor:"7,keyasint,omitempty"` // the coordinator's time, if the lease had ended
+	OneCopy   bool            `cbor:"8,keyasint,omitempty"` // errOneCopy
 }
 
 func (wp *writePath) handleWrite(
@@ -55,13 +57,16 @@ func (wp *writePath) handleWrite(
 	if request.Until != 0 {
 		until = time.Now().Add(time.UnixMicro(request.Until).Sub(wp.cfg.Now()))
 	}
-	receipt, err := wp.writeHere(ctx, p, request.Write, checks, size, request.Demand, request.Durability, until)
+	g := wp.replicator.goalFor(request.Durability)
+	g.takesOne = g.takesOne || request.TakesOne
+	receipt, err := wp.writeHere(ctx, p, request.Write, checks, size, request.Demand, g, until)
 	if errors.Is(err, errExpired) {
 		return writeReply{ExpiredAt: wp.cfg.Now().UnixMicro()}, nil
 	}
 	reply = writeReply{
 		Partition: p, Dot: causal.AppendDot(nil, receipt.Dot), Copies: receipt.Copies, Flushed: receipt.Flushed,
 		TooFew: errors.Is(err, store.ErrDurability), Exists: errors.Is(err, store.ErrExists),
+		OneCopy: errors.Is(err, errOneCopy),
 	}
 	if reply.TooFew || reply.Exists {
 		err = nil
@@ -70,9 +75,11 @@ func (wp *writePath) handleWrite(
 }
 
 func (wp *writePath) writeRemote(
-	ctx context.Context, node p2p.NodeID, w store.Write, checks []transact.Check, d wire.Demand, durability int,
+	ctx context.Context, node p2p.NodeID, w store.Write, checks []transact.Check, d wire.Demand, g goal,
 ) (store.Receipt, error) {
-	request := writeRequest{Write: w, Demand: d, Durability: durability, ID: store.RequestOf(ctx).Name()}
+	request := writeRequest{
+		Write: w, Demand: d, Durability: g.durability, TakesOne: g.takesOne, ID: store.RequestOf(ctx).Name(),
+	}
 	for _, c := range checks {
 		request.Checks = append(request.Checks, wire.Check{Kind: c.Kind, Span: wire.SpanOf(c.Range), Digest: c.Digest})
 	}
@@ -116,6 +123,8 @@ func (wp *writePath) sendWrite(
 	}
 	receipt := store.Receipt{Partition: reply.Partition, Dot: dot, Copies: reply.Copies, Flushed: reply.Flushed}
 	switch {
+	case reply.OneCopy:
+		return receipt, errOneCopy
 	case reply.TooFew:
 		return receipt, store.ErrDurability
 	case reply.Exists:

@@ -169,6 +169,7 @@ func TestTwoOfThreeServeEverythingAndTheThirdCatchesUp(t *testing.T) {
 
 func TestBothSidesOfSplitAcceptWritesAndConverge(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
+		c.takesOne.Store(true)
 		ctx := context.Background()
 		shared := key(77, "shared")
 		c.write(ctx, id(0), put(shared, "old"))

@@ -30,7 +30,6 @@ func newReplicator(b *base, net *network) *replicator {
 // notified that they are durable.
 func (rep *replicator) replicate(group []work, span *watermark.Span) {
 	place := rep.placement.Load()
-	start := func() batch { return batch{coordinator: rep.cfg.Self, ring: place.ring.Digest()} }
 	var fresh []*delivery
 	for _, w := range group {
 		l, ok := w.(*localWrite)
@@ -41,7 +40,7 @@ func (rep *replicator) replicate(group []work, span *watermark.Span) {
 		if len(set.peers) == 0 {
 			continue
 		}
-		d, isNew := rep.outbox.add(set, l, start)
+		d, isNew := rep.outbox.add(set, l, rep.newBatch)
 		l.delivery = d
 		if isNew {
 			d.span, fresh = span.Share(), append(fresh, d)
@@ -57,6 +56,28 @@ func (rep *replicator) replicate(group []work, span *watermark.Span) {
 		case <-rep.ctx.Done():
 			return
 		}
+	}
+}
+
+func (rep *replicator) newBatch() batch {
+	return batch{coordinator: rep.cfg.Self, ring: rep.placement.Load().ring.Digest()}
+}
+
+// resend sends writes of a partition once more, as one batch. It returns nil if this node is the only owner.
+func (rep *replicator) resend(p store.Partition, deltas []delta) *delivery {
+	set := rep.placement.Load().sets[p]
+	if len(set.peers) == 0 {
+		return nil
+	}
+	d := rep.outbox.addWhole(set, rep.newBatch(), deltas)
+	rep.spawn(func() { rep.dispatch(d) })
+	return d
+}
+
+// copied records that another disk has a sealed delivery. That must precede the replies to its writes.
+func (rep *replicator) copied(d *delivery) {
+	for _, w := range d.writes {
+		rep.partitions[w.Partition].copied(w.Dot)
 	}
 }
 
@@ -115,7 +136,7 @@ func (rep *replicator) handleAck(_ context.Context, from p2p.NodeID, message []b
 	return nil, nil
 }
 
-// acked records a peer's acknowledgement. The copy counts unless the peer lags.
+// acked records a peer's acknowledgement. A peer that lags has the copy, but serves nothing from it yet.
 //
 // If the peer answers a push, pushed is when that began. The wait before it must not count as
 // latency, or every lost message would lengthen the timeout for the next one.
@@ -129,6 +150,7 @@ func (rep *replicator) acked(number uint64, from p2p.NodeID, lags bool, pushed, 
 			return err
 		}
 	}
+	rep.copied(d)
 	rep.outbox.acked(d, from, lags, now, rep.net.alive)
 	return nil
 }
@@ -146,59 +168,4 @@ func (rep *replicator) standInFor(peer p2p.NodeID, d *delivery) error {
 		}
 	}
 	return nil
-}
-
-// waitCopies waits until the write has the requested number of durable copies.
-func (rep *replicator) waitCopies(
-	ctx context.Context, receipt store.Receipt, d *delivery, durability int,
-) (store.Receipt, error) {
-	wanted := rep.wantedCopies(durability)
-	if d == nil { // this node is the only owner
-		return receipt, enough(receipt.Copies, wanted, durability)
-	}
-	ownersOnly := durability == store.All
-	patience := copiesWait
-	if durability != store.Default {
-		patience = durableWait
-	}
-	var deadline <-chan time.Time
-	began := time.Now()
-	for {
-		have, possible, progress := d.copies(rep.net.alive, ownersOnly)
-		receipt.Copies = have
-		if ownersOnly && possible < min(wanted, defaultCopies) { // it must not be less durable than an ordinary write
-			receipt, _ = rep.waitCopies(ctx, receipt, d, store.Default)
-			return receipt, store.ErrDurability
-		}
-		requested := possible < wanted && !ownersOnly && rep.requestHintHolders(d, wanted-possible)
-		if have >= wanted || have >= possible && !requested { // nothing to wait for
-			return receipt, enough(have, wanted, durability)
-		}
-		if d.wakesSoon() {
-			<-progress
-			continue
-		}
-		if deadline == nil {
-			deadline = time.After(patience - time.Since(began))
-		}
-		select {
-		case <-progress:
-		case <-deadline:
-			return receipt, enough(have, wanted, durability)
-		case <-ctx.Done():
-			return receipt, enough(have, wanted, durability)
-		}
-	}
-}
-
-func (rep *replicator) wantedCopies(durability int) int {
-	copies := rep.placement.Load().ring.Copies()
-	switch durability {
-	case store.Default:
-		return min(defaultCopies, copies)
-	case store.All:
-		return copies
-	default:
-		return durability
-	}
 }

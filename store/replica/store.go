@@ -39,6 +39,9 @@ type Config struct {
 	// Edge means that the node stays out of the ring and holds no hints: it only forwards requests
 	// to owners. It has no effect on a node that is already a member.
 	Edge bool
+	// MinCopies returns how many copies confirm a write that requests no number: 1 or 2; default 2. A ring of one or
+	// two nodes, or of one copy, confirms with one anyway when there is no other.
+	MinCopies func() int
 
 	// Indexed reports whether ScanIndex supports a family.
 	Indexed func(store.Family) bool
@@ -212,6 +215,9 @@ func newStore(cfg Config) *Store {
 func (c *Config) setDefaults() {
 	if c.SyncEvery == 0 {
 		c.SyncEvery = time.Second
+	}
+	if c.MinCopies == nil {
+		c.MinCopies = func() int { return defaultCopies }
 	}
 	if c.Admit == nil {
 		c.Admit = func(ms []store.Mutation) ([]store.Mutation, error) { return ms, nil }

@@ -48,6 +48,7 @@ func TestADotThatOnlyAClientHasSeenIsNotReusedAfterARollback(t *testing.T) {
 	for name, end := range map[string]func(*cluster, p2p.NodeID){"crash": (*cluster).crash, "stop": (*cluster).stop} {
 		t.Run("to the last "+name, func(t *testing.T) {
 			simulate(t, 3, lan, func(c *cluster) {
+				c.takesOne.Store(true)
 				c.writeOnFirst()
 				c.settle()
 				end(c, id(0))

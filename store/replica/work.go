@@ -53,6 +53,9 @@ func (w *localWrite) add(eb *engineBatch) error {
 	case w.err == nil && w.asHint:
 		eb.record(w.partition).hinted += w.bytes
 	}
+	if w.err == nil && len(w.delta.rows) > 0 && len(eb.ap.placement.Load().sets[w.partition].peers) > 0 {
+		eb.ap.partitions[w.partition].coordinates(w.delta.dot)
+	}
 	return w.err
 }
 
@@ -116,7 +119,7 @@ func (w *remoteBatch) takes(eb *engineBatch, p store.Partition) bool {
 	if !w.hint || eb.ap.stores(p) {
 		return eb.stores(p)
 	}
-	if eb.peek(p).dropping {
+	if eb.peek(p).dropping || !eb.ap.placement.Load().members[eb.ap.cfg.Self] { // a node that has left may lose its disk
 		return false
 	}
 	eb.record(p).hinted += w.batch.bytes / int64(len(w.batch.deltas))

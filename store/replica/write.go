@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,18 +33,6 @@ type writePath struct {
 	witnessed     witnessed
 }
 
-// How long a write waits for copies other than the coordinator's. Copies that are missing after
-// that are still delivered. The default is short, so that the client need not wait for the failure
-// detector.
-const (
-	copiesWait  = 1200 * time.Millisecond
-	durableWait = 3 * time.Second // if the client requested a number of copies
-)
-
-// defaultCopies is W: the durable copies that a write waits for if its client requests no
-// number.
-const defaultCopies = 2
-
 // Write implements store.Rows.
 func (wp *writePath) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
 	if wp.placement.Load() == nil {
@@ -56,9 +45,6 @@ func (wp *writePath) Write(ctx context.Context, w store.Write) (store.Receipt, e
 	t, slot := transact.Of(ctx), w.Mutations[0].Key.Slot
 	w.Serial = w.Serial || t.Serial(slot)
 	return t.Commit(slot, func(checks []transact.Check) (store.Receipt, error) {
-		if wp.waitsForAll(w) {
-			return writeToAll(ctx, func(ctx context.Context) (store.Receipt, error) { return wp.write(ctx, p, w, checks, size) })
-		}
 		return wp.write(ctx, p, w, checks, size)
 	})
 }
@@ -68,9 +54,13 @@ func (wp *writePath) write(
 ) (store.Receipt, error) {
 	request := store.RequestOf(ctx)
 	d := wire.DemandOf(ctx, p)
-	durability := store.Default
-	if request != nil {
-		durability = request.Durability
+	asked := wp.replicator.goalOf(ctx)
+	if err := wp.replicator.refuseIfAlone(asked); err != nil {
+		return store.Receipt{}, err
+	}
+	g := asked
+	if wp.waitsForAll(w) {
+		g.durability = store.All
 	}
 	var order []p2p.NodeID
 	conditional := len(checks) > 0 || slices.ContainsFunc(w.Mutations, func(m store.Mutation) bool { return m.If != store.Always })
@@ -84,27 +74,28 @@ func (wp *writePath) write(
 			net: wp.net, op: OpWrite, partition: p, order: order,
 			agreed:      d.Coordinator,
 			preferLocal: !d.Coordinator && (request == nil || wp.prefersSelf(ctx, w.Mutations[0].Key.Slot)),
-			untimed:     durability != store.Default, // the time until there are enough copies says little about the coordinator
+			untimed:     g.durability != store.Default, // the time until there are enough copies says little about the owner
 			local: func(ctx context.Context) (store.Receipt, error) {
 				return withLease(ctx, func(until time.Time, _ time.Duration) (store.Receipt, error) {
-					return wp.writeHere(ctx, p, w, checks, size, d, durability, until)
+					return wp.writeHere(ctx, p, w, checks, size, d, g, until)
 				})
 			},
 			remote: func(ctx context.Context, node p2p.NodeID) (store.Receipt, error) {
-				return wp.writeRemote(ctx, node, w, checks, d, durability)
+				return wp.writeRemote(ctx, node, w, checks, d, g)
 			},
 		}.run(ctx)
 	}
 	// A hint holder does not have the rows to validate a transaction.
 	if errors.Is(err, errNoOwnerReachable) && len(checks) == 0 && wp.takesHints(p) {
 		receipt, err = withLease(ctx, func(until time.Time, _ time.Duration) (store.Receipt, error) {
-			return wp.asHint(ctx, p, w, size, d, durability, until)
+			return wp.asHint(ctx, p, w, size, d, g, until)
 		})
 	}
+	err = wp.replicator.judgeReceipt(asked, receipt, err)
 	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
 		request.Record(receipt)
 		request.Committed(receipt)
-		wp.stream.afterWrite(ctx, p, w, receipt)
+		wp.stream.afterWrite(ctx, w, receipt, g.durability == store.All)
 	}
 	return receipt, err
 }
@@ -185,10 +176,13 @@ func repeats(ms []store.Mutation) bool {
 // writeHere coordinates a write, unless its lease ends first.
 func (wp *writePath) writeHere(
 	ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int, d wire.Demand,
-	durability int, until time.Time,
+	g goal, until time.Time,
 ) (store.Receipt, error) {
 	if !wp.placement.Load().own[p] {
 		return store.Receipt{}, wire.ErrNotServing
+	}
+	if err := wp.replicator.refuseIfAlone(g); err != nil {
+		return store.Receipt{}, err
 	}
 	// A row that this node has not received cannot be updated, and conditions on it would
 	// be evaluated wrongly, so wait as a read would.
@@ -204,7 +198,7 @@ func (wp *writePath) writeHere(
 		return store.Receipt{}, err
 	}
 	wp.applier.noteClient()
-	wanted := wp.replicator.wantedCopies(durability)
+	wanted, earlier := wp.replicator.wantedCopies(g), wp.partitions[p].unconfirmedDots()
 	local, err := wp.commitHere(ctx, p, w, checks, size, wanted, until)
 	// The row may have been acknowledged by other owners, and still be on its way here.
 	if err == nil && errors.Is(local.err, store.ErrNotFound) && wp.reads.fetchQuorum(ctx, p, false) == nil {
@@ -213,23 +207,39 @@ func (wp *writePath) writeHere(
 	if err != nil {
 		return store.Receipt{}, err
 	}
-	exists := errors.Is(local.err, store.ErrExists)
-	if local.err != nil && !exists {
+	return wp.acknowledge(ctx, local, earlier, g)
+}
+
+// acknowledge returns the result of a write that the applier has finished, once it has its copies, and so have the
+// writes that it relies on. earlier has the dots that were unconfirmed before it.
+func (wp *writePath) acknowledge(
+	ctx context.Context, local *localWrite, earlier *causal.Vector, g goal,
+) (receipt store.Receipt, err error) {
+	p, b := local.partition, basis{local.write.Mutations, local.checks}
+	receipt = store.Receipt{Partition: p, Dot: local.delta.dot, Copies: 1}
+	switch isFound := errors.Is(local.err, store.ErrExists); {
+	case errors.Is(local.err, store.ErrNotFound):
+		err = wp.confirmEarlier(ctx, p, wp.partitions[p].unconfirmedDots(), b, g)
+		return store.Receipt{}, cmp.Or(unwritten(err), local.err)
+	case local.err != nil && !isFound:
 		return store.Receipt{}, local.err
-	}
-	receipt := store.Receipt{Partition: p, Dot: local.delta.dot, Copies: 1}
-	if len(local.delta.rows) > 0 {
-		store.RequestOf(ctx).Committed(receipt)
-		if durability == store.All {
-			return wp.waitCopiesAndFlush(ctx, receipt, local.delivery, w)
+	case len(local.delta.rows) == 0:
+		receipt.Copies, err = wp.confirmUnchanged(ctx, p, b, g)
+		if err = unwritten(err); isFound && errors.Is(err, store.ErrDurability) {
+			err = nil // it would pass for a write of this request
 		}
-		return wp.replicator.waitCopies(ctx, receipt, local.delivery, durability)
+		return receipt, cmp.Or(err, local.err)
 	}
-	receipt.Copies = wp.confirm(ctx, p, receipt.Dot, wanted)
-	if exists {
-		return receipt, store.ErrExists
+	store.RequestOf(ctx).Committed(receipt)
+	if g.durability == store.All && !local.asHint {
+		receipt, err = wp.waitCopiesAndFlush(ctx, receipt, local.delivery, local.write, g)
+	} else {
+		receipt, err = wp.replicator.waitCopies(ctx, receipt, local.delivery, g)
 	}
-	return receipt, enough(receipt.Copies, wanted, durability)
+	if receipt.Copies > 1 && wp.confirmEarlier(ctx, p, earlier, b, g) != nil {
+		receipt.Copies, err = 1, errOneCopy
+	}
+	return receipt, err
 }
 
 // commitHere hands a write to the applier, and waits for the result. Once queued, the write happens even
@@ -246,34 +256,4 @@ func (wp *writePath) commitHere(
 	}
 	<-local.done
 	return local, nil
-}
-
-// confirm returns the number of copies, up to wanted, for a write that changed nothing:
-// how many owners have the dot or, if the row is absent, everything that this node has
-// seen.
-func (wp *writePath) confirm(ctx context.Context, p store.Partition, dot causal.Dot, wanted int) int {
-	mine := wp.partitions[p].snapshot()
-	copies := 1
-	for _, peer := range wp.placement.Load().sets[p].owners {
-		if copies >= wanted {
-			break
-		}
-		if !wp.net.alive(peer) {
-			continue
-		}
-		theirs, err := wp.antiEntropy.exchangeVectors(ctx, peer, []store.Partition{p})
-		if err == nil && (theirs.vectors[0].Contains(dot) || dot.IsZero() && theirs.vectors[0].Covers(mine)) {
-			copies++
-		}
-	}
-	return copies
-}
-
-// enough returns ErrDurability if the client requested more copies than there are. By default any
-// number suffices, since the receipt reports the number.
-func enough(have, wanted, durability int) error {
-	if durability == store.Default || have >= wanted {
-		return nil
-	}
-	return store.ErrDurability
 }

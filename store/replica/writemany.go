@@ -104,7 +104,7 @@ func (wp *writePath) writeAt(ctx context.Context, c *writeGroup, urgent bool) (a
 	case "":
 		return nil, nil
 	case wp.cfg.Self:
-		return wp.writeManyHere(ctx, c.writes, urgent), nil
+		return wp.writeManyHere(ctx, c.writes, urgent)
 	}
 	within, cancel := context.WithTimeout(ctx, writeAttempt)
 	defer cancel()
@@ -130,8 +130,12 @@ func (wp *writePath) writeAt(ctx context.Context, c *writeGroup, urgent bool) (a
 }
 
 // writeManyHere coordinates writes, and reports which it has applied. It queues all before it waits
-// for the first, so that they share a commit and their messages.
-func (wp *writePath) writeManyHere(ctx context.Context, ws []store.Write, urgent bool) (applied []bool) {
+// for the first, so that they share a commit and their messages. It fails if one of them is not confirmed.
+func (wp *writePath) writeManyHere(ctx context.Context, ws []store.Write, urgent bool) (applied []bool, _ error) {
+	applied, g := make([]bool, len(ws)), wp.replicator.goalOf(ctx)
+	if g.durability = store.Default; wp.replicator.refuseIfAlone(g) != nil {
+		return applied, nil //nolint:nilerr // each write is then tried alone, and gets the error
+	}
 	queued := make([]*localWrite, len(ws))
 	unproven := !wp.applier.identity.now().proven && wp.awaitingProof.Load() // see awaitProof
 	for i, w := range ws {
@@ -156,15 +160,21 @@ func (wp *writePath) writeManyHere(ctx context.Context, ws []store.Write, urgent
 			<-local.done
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, copiesWait)
-	defer cancel()
-	applied = make([]bool, len(ws))
 	for i, local := range queued {
-		if applied[i] = local != nil && local.err == nil; applied[i] {
-			_, _ = wp.replicator.waitCopies(ctx, store.Receipt{}, local.delivery, store.Default) // any number suffices
+		var err error
+		switch applied[i] = local != nil && local.err == nil; {
+		case !applied[i]:
+		case len(local.delta.rows) > 0:
+			_, err = wp.replicator.waitCopies(ctx, store.Receipt{Copies: 1}, local.delivery, g)
+		default:
+			earlier := wp.partitions[local.partition].unconfirmedDots()
+			err = wp.confirmEarlier(ctx, local.partition, earlier, basis{mutations: local.write.Mutations}, g)
+		}
+		if err != nil {
+			return nil, errOneCopy // not one that would let the sender try another owner
 		}
 	}
-	return applied
+	return applied, nil
 }
 
 // writesRequest has writes for the receiver to coordinate. The reply reports which were applied.
@@ -217,5 +227,5 @@ func (wp *writePath) handleWrites(ctx context.Context, _ p2p.NodeID, request wri
 	if err != nil {
 		return nil, err
 	}
-	return wp.writeManyHere(ctx, ws, request.Urgent), nil
+	return wp.writeManyHere(ctx, ws, request.Urgent)
 }

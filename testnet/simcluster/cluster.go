@@ -68,6 +68,7 @@ func (n *Node) RoundTrip(r *http.Request) (*http.Response, error) {
 // Layout is the shape of a cluster.
 type Layout struct {
 	Nodes, Copies int
+	MinCopies     int    // the setting; 1 lets a node that is cut off from all others write
 	Bare          bool   // node 0 owns nothing
 	RowCache      uint64 // node.Deps.RowCacheBytes
 }
@@ -125,6 +126,7 @@ func (c *Cluster) Start(i int) {
 	n := c.Nodes[i]
 	cfg := config.Default("unused")
 	cfg.PartitionBits, cfg.Copies = 3, cmp.Or(c.Layout.Copies, cfg.Copies)
+	cfg.MinCopies = cmp.Or(c.Layout.MinCopies, cfg.MinCopies)
 	if i == 0 && c.Layout.Bare {
 		cfg.Weight = 0
 	}

@@ -62,6 +62,11 @@
 # grapevine ring set changes it.
 #copies: 3
 
+# Number of disks that must have a write before it is confirmed: 2 or 1. With 1, a node that
+# reaches no other accepts writes, which are lost with its disk. A cluster of one or two
+# nodes, or with one copy, always does.
+#min-copies: 2
+
 # When another node has been down for this long, the rest make up its copies. It can still
 # return. 0 means never. The shortest time of all nodes applies.
 #replace-after: 1h

@@ -45,7 +45,7 @@ var (
 	Overloaded      = Class{http.StatusServiceUnavailable, "overloaded", "Too busy", true}
 	Unavailable     = Class{http.StatusServiceUnavailable, "unavailable", "Unavailable", true}
 	Behind          = Class{http.StatusServiceUnavailable, "behind", "Your writes have not arrived yet", true}
-	UnderReplicated = Class{http.StatusServiceUnavailable, "durability", "Fewer copies than requested", false}
+	UnderReplicated = Class{http.StatusServiceUnavailable, "durability", "Fewer copies than requested", true}
 	Uncertain       = Class{http.StatusServiceUnavailable, "uncertain", "Outcome unknown", true}
 	Revoked         = Class{http.StatusServiceUnavailable, apitypes.KindRevoked, "Node revoked", false}
 	NoSpace         = Class{http.StatusInsufficientStorage, "no-space", "Out of disk space", false}
@@ -79,6 +79,11 @@ var causes = []struct {
 	{store.ErrNoSpace, NoSpace, true, "a node is low on disk space, so it rejects files first and then all new data, but not deletions; free some space there, or add a node"},
 	{store.ErrConflict, Overloaded, true, "too many requests are changing the same data at once; try again later"},
 	{store.ErrOverloaded, Overloaded, true, "too many writes are waiting; try again later"},
+	{
+		store.ErrAlone, Unavailable, true,
+		"this node reaches no second storage node, and refuses writes that would be on only one disk; " +
+			"try again later or try another node",
+	},
 	{store.ErrUnavailable, Unavailable, true, "no owner of the data can be reached; try again later or try another node"},
 	{store.ErrNotFound, NotFound, false, "not found"},
 	{store.ErrExists, Conflict, false, "it already exists"},

@@ -14,6 +14,9 @@ var (
 	// ErrNotServing is a node's answer to a request for a partition that it does not own or has
 	// not caught up with.
 	ErrNotServing = errors.New("replica: the node does not serve this partition now")
+	// ErrUnconfirmed is a coordinator's answer to a request that has written nothing, and relies on a write that
+	// has no second copy.
+	ErrUnconfirmed = errors.New("replica: an earlier write of these rows is on only one disk")
 	// ErrTooMuch is returned for a batch of reads that does not fit into one message. The caller
 	// then reads one partition at a time.
 	ErrTooMuch = fmt.Errorf("%w: too much for one message", store.ErrUnavailable)
@@ -30,6 +33,7 @@ var codes = map[string]error{
 	"no-space":    store.ErrNoSpace,
 	"behind":      store.ErrBehind,
 	"not-serving": ErrNotServing,
+	"unconfirmed": ErrUnconfirmed,
 	"closed":      store.ErrEngineClosed,
 }
 
