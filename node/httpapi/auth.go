@@ -42,7 +42,11 @@ func (a *api) authenticate(need access, scope social.Scope) func(huma.Context, f
 // identify checks the token and its scope, and sets x.who to the token's account. It replaces "me"
 // in the path with that account's id.
 func (x *exchange) identify(need access, scope social.Scope) error {
-	if err := x.authorize(need); err != nil {
+	err := x.authorize(need)
+	if need == visitor || need == visitorOrOperator {
+		err = x.OrVisitor(err)
+	}
+	if err != nil {
 		return err
 	}
 	if err := x.checkScope(scope); err != nil {

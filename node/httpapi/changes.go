@@ -177,12 +177,12 @@ func (x *exchange) sendChanges(reader ChangeReader, out *lineWriter, once bool) 
 		wait, cancel := context.WithTimeout(ctx, patience)
 		lines, err := reader.Next(wait)
 		cancel()
-		switch {
+		switch refused := x.recheckKey(ctx); {
 		case ctx.Err() != nil:
 			out.close("")
 			return nil
-		case x.keyInvalid(ctx), x.admitKey(ctx) != nil:
-			out.close("token")
+		case refused != nil:
+			out.close(closingReason(refused))
 			return nil
 		case errors.Is(err, context.DeadlineExceeded) && time.Since(written) < heartbeat:
 			continue
@@ -207,19 +207,25 @@ func (x *exchange) sendChanges(reader ChangeReader, out *lineWriter, once bool) 
 	}
 }
 
-// keyCheck is how often an idle stream checks its application key, and also the timeout of that
-// check.
-const keyCheck = time.Second
+// An idle stream checks its application key every keyCheck. keyTimeout limits a check, and outlasts an owner's crash.
+const keyCheck, keyTimeout = time.Second, 10 * time.Second
 
-// keyInvalid reports whether the request's application key has expired or was revoked. A stream
-// checks this before it sends anything. While revocations cannot be read, the key counts as valid.
-func (x *exchange) keyInvalid(ctx context.Context) bool {
+// recheckKey fails if the request's application key has expired, was revoked or cannot be checked. A stream calls it
+// before it sends anything.
+func (x *exchange) recheckKey(ctx context.Context) error {
 	if x.key == (changes.Key{}) {
-		return !x.IsOperator() // the secret was rotated
+		if x.IsOperator() {
+			return nil
+		}
+		return gateway.ErrLoggedOut // the secret was rotated
 	}
-	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, nil), keyCheck) // the client's session must not delay the check
+	// The client's session must not delay the check.
+	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, nil), keyTimeout)
 	defer cancel()
-	return social.KindOf(x.api.Applications.Check(ctx, x.key)) == social.Unauthenticated
+	if err := x.api.Applications.Check(ctx, x.key); err != nil {
+		return err
+	}
+	return x.admitKey(ctx)
 }
 
 // isCurrent reports whether a line says that the reader has caught up.

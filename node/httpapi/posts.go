@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/front/gateway"
 	"grapevine/services/social"
 )
 
@@ -47,6 +48,9 @@ func (a *api) postRoutes() {
 		IDs []string `query:"ids" maxItems:"100" doc:"The IDs of up to 100 posts. Without any, the page is empty."`
 	}) (*rawReply, error) {
 		found, err := a.Posts.ByID(ctx, viewer(ctx), in.IDs)
+		if err == nil && len(found) < len(in.IDs) && exchangeOf(ctx).IsUnchecked() {
+			err = gateway.ErrUnchecked // the client may forget what is missing
+		}
 		return a.pageOfPosts(social.Page[*social.Post]{Items: found}, err)
 	})
 	register(a, account.scoped("write:statuses"), huma.Operation{

@@ -15,6 +15,7 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/services/feeds/live"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -35,8 +36,8 @@ type Stream interface {
 
 const (
 	streamPath = "/v1/stream"
-	// heartbeat is the keep-alive interval. The token is rechecked at each keep-alive, and whenever
-	// a login of its account ends.
+	// heartbeat is the keep-alive interval. The token is rechecked before events and keep-alives, and
+	// whenever a login of its account ends.
 	heartbeat = 15 * time.Second
 )
 
@@ -46,8 +47,10 @@ const streamText = "Events arrive as `text/event-stream` or, if the request upgr
 	"`gap` means that the client fell behind: items of the channel older than `before` were skipped, and can be fetched from its list. " +
 	"`post.updated` carries an edited post, `post.deleted` the `id` of a deleted post, and `post.counts` a post's `id` and new " +
 	"`counts`, at most once per second. These three are sent only if listed in `types`, and are not replayed: after reconnecting, " +
-	"fetch the list again. `closed` comes last, with a `reason`: `token` if the token is no longer valid or the community now requires one, or `draining` if the node is " +
-	"stopping, in which case connect to another node.\n\n" +
+	"fetch the list again. `closed` comes last, with a `reason`: " +
+	"`token` if the token is no longer valid or the community now requires one, " +
+	"`unavailable` if the token could not be checked, or `draining` if the node is stopping. " +
+	"In the last two cases, connect again, to another node if you can.\n\n" +
 	"To resume, send the last `id` that you received as `Last-Event-ID`, to any node. Not every event has an `id`, so items can arrive " +
 	"twice; ignore duplicates.\n\n" +
 	"In server-sent events, `channel` in the data is the stream's channel, such as `tag:NAME`; in a message it is only NAME. `user` is " +
@@ -110,9 +113,8 @@ func (a *api) live(x *exchange) error {
 		return err
 	}
 	defer s.Close()
-	if x.loggedOut(x.r.Context()) { // the login ended before s could be notified
-		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is no longer valid; log in again").
-			WithCode(social.CodeTokenInvalid)
+	if err := x.Recheck(x.r.Context()); err != nil { // the login may have ended before s could be notified
+		return err
 	}
 	if x.r.Method == http.MethodHead {
 		x.Header().Set("Content-Type", eventStream)
@@ -162,18 +164,19 @@ func (x *exchange) sendEvents(s Stream, out eventSink) error {
 			return err
 		}
 		if refused := x.shutOut(ctx); refused != nil {
-			return x.end(out, "token", refused.Error())
+			return x.end(out, closingReason(refused), refused.Error())
 		}
-		recheck := err == nil
-		err = nil
+		reads := consistency.Brief(ctx)
+		if len(events) == 0 {
+			reads = ctx // a cache may not yet know that a login has ended
+		}
+		if refused := x.Recheck(reads); refused != nil {
+			return x.end(out, closingReason(refused), refused.Error())
+		}
 		if len(events) > 0 {
 			err = x.writeEvents(out, events...)
-		} else if recheck || !time.Now().Before(next) {
-			next = time.Now().Add(heartbeat)
-			if x.loggedOut(ctx) {
-				return x.end(out, "token", "the token is no longer valid; log in again")
-			}
-			err = out.keepAlive()
+		} else {
+			next, err = time.Now().Add(heartbeat), out.keepAlive()
 		}
 		if err != nil {
 			x.api.Log.Debug("stream client stopped reading", "request", x.ID(), "error", err)
@@ -209,8 +212,13 @@ func nextBefore(ctx context.Context, s Stream, at time.Time) ([]live.Event, erro
 	return s.Next(ctx)
 }
 
-// loggedOut reports whether the stream was opened with a token that is no longer valid.
-func (x *exchange) loggedOut(ctx context.Context) bool { return !x.who.Anonymous() && x.Revoked(ctx) }
+// closingReason returns the reason for the end of a stream whose client may no longer read it.
+func closingReason(refused error) string {
+	if social.KindOf(refused) == social.Unauthenticated {
+		return "token"
+	}
+	return "unavailable"
+}
 
 // end sends the client the reason why its stream ends, and closes it.
 func (x *exchange) end(out eventSink, reason, detail string) error {

@@ -338,7 +338,7 @@ func TestAProfileThatIsTooLongKeepsOnlyANewUserOut(t *testing.T) {
 	})
 }
 
-func TestANodeThatCannotCheckAKeyAcceptsItsLoginsUnlessTheyHaveEnded(t *testing.T) {
+func TestANodeThatCannotCheckAKeyAcceptsNoneOfItsLogins(t *testing.T) {
 	withBackend(t, func(w backend) {
 		at, id := 1, "0"
 		for w.OwnsSlot(at, schema.User(social.Operators).Slot) {
@@ -351,7 +351,7 @@ func TestANodeThatCannotCheckAKeyAcceptsItsLoginsUnlessTheyHaveEnded(t *testing.
 		w.Succeeds(w.at(0).LogOutApplicationUser(w.T.Context(), id))
 		valid := w.session(0, id, "zoe")
 		w.cutOff(at)
-		w.Succeeds(w.holding(valid.Token, at).CurrentSession(w.T.Context()))
+		w.Refused(503, "")(w.holding(valid.Token, at).CurrentSession(w.T.Context()))
 		w.Refused(401, "")(w.holding(ended.Token, at).CurrentSession(w.T.Context()))
 		w.Refused(503, "")(w.logIn(at, id, "zoe"))
 

@@ -98,7 +98,7 @@ func TestPostGetsDefaultLaterIfAccountIsUnreadable(t *testing.T) {
 	})
 }
 
-func TestPostsStayLocalByDefaultEvenIfAccountIsUnreadable(t *testing.T) {
+func TestPostsStayLocalByDefault(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		ctx := w.T.Context()
 		w.Configure = func(cfg *config.Config, _ *node.Deps) { cfg.PublicURL = "https://tea.example" }
@@ -118,11 +118,5 @@ func TestPostsStayLocalByDefaultEvenIfAccountIsUnreadable(t *testing.T) {
 			}
 			w.Equal("true false false", isLocal(""), isLocal(`,"local_only":false`), isLocal(`,"visibility":"direct"`))
 		}
-
-		w.Succeeds(w.As("ada", 1).SetPostingDefaults(ctx, social.PostingDefaultsPatch{LocalOnly: new(true)}))
-		heal, public := w.Split(), client.NewPost{Text: "x", Visibility: social.Public}
-		hers, his := testenv.Must(w.As("ada", 0).Post(ctx, public)), testenv.Must(w.As("bob", 0).Post(ctx, public))
-		heal()
-		w.Equal("true false", testenv.Must(w.As("mia", 0).GetPost(ctx, hers.ID)).LocalOnly, testenv.Must(w.As("mia", 0).GetPost(ctx, his.ID)).LocalOnly)
 	})
 }

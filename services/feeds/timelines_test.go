@@ -101,7 +101,7 @@ func TestHomesAndStreamsGetThePostsFromTheOtherSideOfASplit(t *testing.T) {
 		t.Run(fmt.Sprint("node ", lone, " is cut off"), func(t *testing.T) {
 			simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
 				other := (lone + 1) % 5
-				ada, bob := s.SignUp(0, "ada"), s.SignUp(0, "bob")
+				ada, bob := s.SignUpOwnedBy(lone, "ada"), s.SignUpOwnedBy(lone, "bob")
 				follows(s, bob, ada.ID)
 				s.Post(0, ada, "before")
 				s.Converge()

@@ -29,7 +29,7 @@ type StreamGap struct {
 
 // StreamClosed is the data of closed, the last event of a stream that the node ends.
 type StreamClosed struct {
-	Reason string `json:"reason" enum:"token,draining" doc:"token: the token is no longer valid. draining: the node is shutting down; connect to another."`
+	Reason string `json:"reason" enum:"token,unavailable,draining" doc:"token: the token is no longer valid. unavailable: it could not be checked; connect again. draining: the node is shutting down; connect to another."`
 	Detail string `json:"detail"`
 }
 

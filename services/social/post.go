@@ -141,11 +141,9 @@ type NewPost struct {
 	NotSensitive bool `json:"-"`
 	NotLocalOnly bool `json:"-"`
 	NoLanguage   bool `json:"-"`
-	// Default is the account's default visibility; empty means Public. DefaultUnknown says that the
-	// defaults could not be read. services/content/posts sets all three.
+	// Default is the account's default visibility; empty means Public. services/content/posts sets both defaults.
 	Default          Visibility `json:"-"`
 	DefaultLocalOnly bool       `json:"-"`
-	DefaultUnknown   bool       `json:"-"`
 	// Host is the host at which the author reached the cluster, so that @name@host is a mention.
 	Host string `json:"-"`
 	// Names has the ids of the accounts that the text mentioned when the post was scheduled or held.

@@ -43,6 +43,7 @@ func (x *Exchange) bearer() string {
 // Authenticate returns the account of the request's token.
 func (x *Exchange) Authenticate() (social.Identity, error) {
 	who, err := x.authenticate(x.Request.Context())
+	x.isAuthenticated = err == nil
 	if err == nil && x.Header().Get(apitypes.HeaderHome) == "" { // otherwise preferHome has named it
 		x.nameHome(who.User)
 	}
@@ -59,15 +60,6 @@ func (x *Exchange) authenticate(ctx context.Context) (social.Identity, error) {
 		err = NewError(Unauthorized, "Authorization", "the token does not belong to an account")
 	}
 	return who, err
-}
-
-// Revoked checks the token of a stream again, and reports whether it has expired or was
-// revoked. A token that cannot be checked now counts as valid.
-func (x *Exchange) Revoked(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, x.gateway.cfg.Timeout)
-	defer cancel()
-	_, err := x.authenticate(ctx)
-	return social.KindOf(err) == social.Unauthenticated || social.KindOf(err) == social.Forbidden // the account was disabled
 }
 
 // IsOperator reports whether the request has the operator token.

@@ -143,6 +143,14 @@ var foreignID = regexp.MustCompile(`"?\b\w{14}` + social.ForeignMark + `\w{7}\b"
 // Classify converts any error to the Error that the client gets. An unknown error is a bug in
 // Grapevine: it is logged under the request's id, and its text is not sent.
 func (x *Exchange) Classify(err error) *Error {
+	e := x.classify(err)
+	if x.isUnchecked && dependsOnViewer(e.Class) {
+		return x.classify(ErrUnchecked)
+	}
+	return e
+}
+
+func (x *Exchange) classify(err error) *Error {
 	if known, ok := errors.AsType[*Error](err); ok {
 		return known
 	}

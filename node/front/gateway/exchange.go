@@ -44,6 +44,8 @@ type Exchange struct {
 	paced   bool  // the reply has a deadline for each write instead of one for the whole
 	relayed bool  // the reply came from another node
 
+	isAuthenticated, isUnchecked bool // what became of its token
+
 	lostAttempt bool // a node to which it was forwarded may have served it
 }
 

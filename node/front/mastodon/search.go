@@ -15,7 +15,7 @@ import (
 )
 
 func (f *Front) searchRoutes() {
-	f.handle("GET /api/v2/search", visitor, "read:search", f.search).resolves = true
+	f.handle("GET /api/v2/search", viewer, "read:search", f.search).resolves = true
 	f.handle("GET /api/v1/accounts/search", member, "read:accounts", func(c *call) (any, error) {
 		var in searchInput
 		if err := c.bind(&in); err != nil {

@@ -34,9 +34,9 @@ func (c *connection) serveSocket(start func()) error {
 	c.workers.Go(func() { c.end(c.readCommands(out)) })
 	// An error from closing means that the client is gone.
 	switch err := c.watch(); {
-	case errors.Is(err, errRevoked), errors.Is(err, social.ErrMembersOnly):
+	case errors.Is(err, gateway.ErrLoggedOut), errors.Is(err, social.ErrMembersOnly):
 		_ = conn.Close(websocket.StatusPolicyViolation, err.Error())
-	case errors.Is(err, errGap):
+	case errors.Is(err, errGap), errors.Is(err, gateway.ErrUnchecked):
 		_ = conn.Close(websocket.StatusTryAgainLater, err.Error())
 	case errors.Is(err, live.ErrDraining):
 		_ = conn.Close(websocket.StatusGoingAway, "the node is stopping; connect again")

@@ -9,9 +9,9 @@ import (
 )
 
 func (f *Front) statusRoutes() {
-	f.handle("GET /api/v1/statuses", visitor, "read:statuses", f.getStatuses).policy.Local = true
+	f.handle("GET /api/v1/statuses", viewer, "read:statuses", f.getStatuses).policy.Local = true
 	f.handle("GET /api/v1/statuses/{id}", visitor, "read:statuses", func(c *call) (any, error) { return c.statusByID(c.id()) })
-	f.handle("GET /api/v1/statuses/{id}/context", visitor, "read:statuses", f.getContext)
+	f.handle("GET /api/v1/statuses/{id}/context", viewer, "read:statuses", f.getContext)
 	f.handle("GET /api/v1/statuses/{id}/history", visitor, "read:statuses", f.getHistory).policy.Local = true
 	f.handle("GET /api/v1/statuses/{id}/source", member, "read:statuses", f.getSource)
 }

@@ -58,8 +58,6 @@ type sink interface {
 	keepAlive(ctx context.Context) error
 }
 
-var errRevoked = errors.New("the token is no longer valid")
-
 // connection is a client's WebSocket or event stream. Each subscription has a goroutine.
 type connection struct {
 	*call
@@ -134,8 +132,8 @@ func (c *call) requestedTopic() (topic, error) {
 // watch sends keep-alives and checks the token until the connection ends, and returns the reason.
 func (c *connection) watch() error {
 	for {
-		if c.who.User != "" && c.Revoked(c.open) {
-			return errRevoked
+		if err := c.Recheck(c.open); err != nil {
+			return err
 		}
 		if err := c.shutOut(c.open); err != nil {
 			return err

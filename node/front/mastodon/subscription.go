@@ -2,6 +2,7 @@ package mastodon
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -143,6 +144,9 @@ func (s *subscription) run() {
 		ctx, cancel := context.WithTimeout(s.ctx, heartbeat)
 		events, err := s.stream.Next(ctx)
 		cancel()
+		if len(events) > 0 {
+			err = cmp.Or(s.Recheck(consistency.Brief(s.ctx)), err)
+		}
 		if err == nil || errors.Is(err, context.DeadlineExceeded) {
 			err = s.forward(events)
 		}

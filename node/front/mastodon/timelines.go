@@ -12,7 +12,7 @@ func (f *Front) timelineRoutes() {
 	f.handle("GET /api/v1/timelines/public", visitor, "read:statuses", f.publicTimeline)
 	f.handle("GET /api/v1/timelines/tag/{tag}", visitor, "read:statuses", f.tagTimeline)
 	f.handle("GET /api/v1/timelines/list/{id}", member, "read:lists", f.listTimeline)
-	f.handle("GET /api/v1/accounts/{id}/statuses", visitor, "read:statuses", f.accountTimeline)
+	f.handle("GET /api/v1/accounts/{id}/statuses", viewer, "read:statuses", f.accountTimeline)
 	f.handle("GET /api/v1/statuses/{id}/quotes", member, "read:statuses", f.quoteTimeline)
 }
 

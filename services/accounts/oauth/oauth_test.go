@@ -363,15 +363,13 @@ func TestGrantMissedByItsRevocationStaysRevoked(t *testing.T) {
 	}
 }
 
-func TestOnlyRecentTokenIsAcceptedWhileOwnersAreDown(t *testing.T) {
+func TestNoTokenIsAcceptedWhileItsOwnersAreDown(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	old := w.token()
-	w.now = w.now.Add(31 * day)
-	recent := w.token()
+	token := w.token()
 	w.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
-	if _, err := w.users.Authenticate(t.Context(), old); !errors.Is(err, store.ErrUnavailable) || !w.valid(recent) {
-		t.Errorf("the old token: %v; the recent one is valid: %v", err, w.valid(recent))
+	if _, err := w.users.Authenticate(t.Context(), token); !errors.Is(err, store.ErrUnavailable) {
+		t.Errorf("%v, want ErrUnavailable", err)
 	}
 }
 

@@ -1,6 +1,7 @@
 package users_test
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -80,7 +81,7 @@ func TestLoggingOutEverywhereKeepsThePassword(t *testing.T) {
 }
 
 // This node has not received the latest generation, and cannot reach a majority.
-func TestLaterGenerationTokenIsAcceptedWithoutQuorum(t *testing.T) {
+func TestALaterGenerationIsNeitherAcceptedNorRefusedWithoutAMajority(t *testing.T) {
 	t.Parallel()
 	f, behind := newFixture(t), newFixture(t)
 	early, ann := f.signUp(t, "ann")
@@ -96,10 +97,11 @@ func TestLaterGenerationTokenIsAcceptedWithoutQuorum(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, token := range []string{early.Token, late.Token} {
-		if _, err := alone.Authenticate(t.Context(), token); err != nil {
-			t.Error(err)
-		}
+	if _, err := alone.Authenticate(t.Context(), early.Token); err != nil {
+		t.Error(err)
+	}
+	if _, err := alone.Authenticate(t.Context(), late.Token); !errors.Is(err, store.ErrUnavailable) {
+		t.Errorf("%v, want ErrUnavailable", err)
 	}
 	alone, err = users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: noMajority{f.rows}, Now: f.clock.now, HashCost: cheap})
 	if err != nil {

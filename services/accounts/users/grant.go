@@ -54,8 +54,8 @@ func (s *Service) CheckCode(ctx context.Context, who social.Identity, code strin
 }
 
 // CheckLogInToken is CheckPassword and CheckCode for a user who is logged in. The token must be that of
-// a login: an app's token has fewer rights, and must not obtain more. Unlike Authenticate, it does not
-// trust a token that it cannot check, because a grant outlives the login.
+// a login: an app's token has fewer rights, and must not obtain more. Unlike Authenticate, it asks
+// a majority of the owners, because a grant outlives the login.
 func (s *Service) CheckLogInToken(ctx context.Context, token string) (social.Identity, error) {
 	ended := social.Errorf(social.Unauthenticated, "you are no longer logged in; enter your password")
 	t, err := s.decrypt(token)

@@ -124,13 +124,14 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 	who.Expires = expiry(s.now(), who.Key)
 	token, digest := s.issue(who)
 	row, err := s.rows.Get(ctx, schema.LogIn(who.User, who.TokenID))
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return "", time.Time{}, fmt.Errorf("read login: %w", err)
+	}
 	if known, unread := schema.DecodeLogIn(row); unread == nil {
 		device = known.Device
 	}
-	if err == nil || errors.Is(err, store.ErrNotFound) {
-		earlier, _ := row.Field(schema.FieldTokenDigests)
-		s.recordLogin(ctx, login{who, append(digest, earlier.Value[:min(len(earlier.Value), digestSize)]...)}, device)
-	}
+	earlier, _ := row.Field(schema.FieldTokenDigests)
+	s.recordLogin(ctx, login{who, append(digest, earlier.Value[:min(len(earlier.Value), digestSize)]...)}, device)
 	return token, who.Expires, nil
 }
 

@@ -114,16 +114,16 @@ func TestATokenIsRefusedWhenForgedExpiredOrOfADeletedUser(t *testing.T) {
 	wantKind(t, "a token of a deleted user", err, social.Unauthenticated, "")
 }
 
-func TestAValidTokenIsAcceptedWhileItsOwnersCannotBeReached(t *testing.T) {
+func TestATokenIsNeitherAcceptedNorRenewedWhileItsOwnersCannotBeReached(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	session, who := f.signUp(t, "ann")
-	if err := f.LogOut(t.Context(), who); err != nil { // invalidates the cached token
-		t.Fatal(err)
-	}
 	f.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
-	if _, err := f.Authenticate(t.Context(), session.Token); err != nil {
-		t.Errorf("%v", err)
+	if _, err := f.Authenticate(t.Context(), session.Token); !errors.Is(err, store.ErrUnavailable) {
+		t.Errorf("%v, want ErrUnavailable", err)
+	}
+	if _, _, err := f.Renew(t.Context(), who, ""); !errors.Is(err, store.ErrUnavailable) {
+		t.Errorf("renewing: %v, want ErrUnavailable", err)
 	}
 	f.rows.Fail(func([]store.Key, bool) error { return store.ErrBehind })
 	if _, err := f.Authenticate(t.Context(), session.Token); !errors.Is(err, store.ErrBehind) {

@@ -164,9 +164,7 @@ var errExpiredToken = social.Errorf(social.Unauthenticated, "%v", errBadToken).W
 // Unauthenticated if the token is malformed, expired or logged out, alone or with all
 // others, if its application key was revoked, or if its user was deleted or is suspended. It fails with
 // Forbidden while the user waits for approval, since the token will work afterwards.
-//
-// If the account is unreachable, the token is trusted, except in a members-only community: there it
-// would let applicants and suspended accounts read everything. Neither is one from a retired secret.
+// If the account or the revocations of its key are unreachable, it fails with store.ErrUnavailable.
 func (s *Service) Authenticate(ctx context.Context, token string) (social.Identity, error) {
 	t, err := s.decrypt(token)
 	if err != nil && s.secrets.Load().Incomplete {
@@ -187,8 +185,6 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 		err = unknown
 	}
 	switch {
-	case errors.Is(err, store.ErrUnavailable) && !s.membersOnly() && !s.isRetired(t) && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
-		return t.Identity, nil // only recent app tokens: an older one may have been revoked long ago
 	case err != nil:
 		return social.Identity{}, fmt.Errorf("check token: %w", err)
 	case !good:

@@ -69,17 +69,13 @@ func (s *Service) readAccounts(ctx context.Context, ids []string) ([]account, er
 	return all, nil
 }
 
-// self returns the account of the acting or reading user, or the zero account if it cannot be read.
+// self returns the account of the acting or reading user.
 func (s *Service) self(ctx context.Context, who social.Identity) (account, error) {
-	all, err := optional(s.accounts(ctx, who.User))
-	if len(all) == 0 {
-		return account{}, err
-	}
-	return all[0], nil
+	return s.authors.Get(ctx, who.User)
 }
 
 // Withheld returns the accounts that moderators hide from the viewer: suspended ones, and silenced
-// ones unless the viewer is known to follow them.
+// ones unless the viewer follows them.
 func (s *Service) Withheld(ctx context.Context, viewer social.Identity, ids []string) (map[string]bool, error) {
 	all, err := s.accounts(ctx, ids...)
 	if err != nil {
@@ -103,9 +99,6 @@ func (s *Service) Withheld(ctx context.Context, viewer social.Identity, ids []st
 		return withheld, nil
 	}
 	rows, err := s.rows.GetMany(ctx, follows)
-	if !mustNotGuess(ctx) {
-		rows, err = optional(rows, err)
-	}
 	for i, row := range rows {
 		withheld[schema.Other(follows[i])] = !row.Exists()
 	}

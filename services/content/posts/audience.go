@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
-	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -161,26 +159,6 @@ func unknown(users map[string]string) string {
 	}
 	slices.Sort(names)
 	return strings.Join(names, ", ")
-}
-
-var errNoDefault = fmt.Errorf("read the default visibility: %w", store.ErrUnavailable)
-
-// isUndecided reports whether p, which was composed from n, may be wider than its author's default.
-func isUndecided(n social.NewPost, p social.Post) bool {
-	return n.DefaultUnknown && n.Visibility == "" && p.Visibility != social.Direct
-}
-
-// undecided returns p made visible only to its author, and the write that creates it that way.
-// Fan-out then gives it the default visibility, or that of p if it is narrower.
-func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store.Write, error) {
-	if n.ToMentions {
-		return p, store.Write{}, errNoDefault
-	}
-	widest := p.Visibility
-	p.Visibility, p.Mentions, p.To = social.Direct, nil, nil
-	write := creation(p, p.ReplyToAuthor)
-	write.Mutations[1].Fields = append(write.Mutations[1].Fields, schema.Text(schema.FieldUndecided, string(widest)))
-	return p, write, nil
 }
 
 // mentionsIn finds the entities of a new post, and sets n.Names. Names that cannot be resolved are

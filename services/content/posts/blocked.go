@@ -26,29 +26,18 @@ type Relations interface {
 }
 
 // hideBlocked clears the views of posts by authors with a block between them and the
-// viewer. While blocks cannot be read, the viewer sees all public and unlisted posts and no others.
+// viewer.
 func (s *Service) hideBlocked(ctx context.Context, viewer social.Identity, views []*view, authors []string) error {
 	if s.relations == nil || viewer.Anonymous() {
 		return nil
 	}
 	blocked, err := s.relations.Blocked(ctx, viewer.User, authors)
-	unknown := errors.Is(err, store.ErrUnavailable)
-	if err != nil && !unknown {
-		return err
-	}
 	for i, v := range views {
-		if v == nil || v.post.Author == viewer.User {
-			continue
-		}
-		isInDoubt := unknown && !v.post.Visibility.Open()
-		if isInDoubt && mustNotGuess(ctx) {
-			return err
-		}
-		if blocked[v.post.Author] || isInDoubt {
+		if v != nil && blocked[v.post.Author] {
 			views[i] = nil
 		}
 	}
-	return nil
+	return err
 }
 
 // unblocked returns loadUsers, but without users who block the viewer or whom the viewer
@@ -59,7 +48,7 @@ func (s *Service) unblocked(viewer social.Identity) func(ctx context.Context, id
 	}
 	return func(ctx context.Context, ids []string) ([]social.User, error) {
 		blocked, err := s.relations.Blocked(ctx, viewer.User, ids)
-		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+		if err != nil {
 			return nil, err
 		}
 		users, err := s.loadUsers(ctx, ids)
@@ -104,7 +93,7 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 		mutes = s.relations.MutedNotifications
 	}
 	muted, err := mutes(ctx, viewer.User, authorsOf(viewer, append(views, quoted...)))
-	if err != nil && !errors.Is(err, store.ErrUnavailable) {
+	if err != nil {
 		return err
 	}
 	unwanted := func(v *view) bool { return v != nil && muted[v.post.Author] }
@@ -133,13 +122,10 @@ func (s *Service) hideStrangers(ctx context.Context, viewer social.Identity, see
 		views[i] = v.view
 	}
 	follows, err := s.relations.Follows(ctx, viewer.User, authorsOf(viewer, views))
-	if errors.Is(err, store.ErrUnavailable) {
-		return nil
-	}
 	if err != nil {
 		return err
 	}
-	tags := sync.OnceValues(func() ([]string, error) { return optional(s.FollowedTags(ctx, viewer)) })
+	tags := sync.OnceValues(func() ([]string, error) { return s.FollowedTags(ctx, viewer) })
 	for i, v := range views {
 		if v == nil || v.post.Author == viewer.User || follows[v.post.Author] {
 			continue

@@ -128,7 +128,7 @@ func TestBlocksHidePostsAndTheirRepostsEverywhereAndMutesInTimelines(t *testing.
 	}
 }
 
-func TestOnlyOpenPostsAreShownWhileBlocksAreUnreadable(t *testing.T) {
+func TestNoPostIsShownWhileBlocksAreUnreadable(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	s, r := f.related(t)
@@ -142,10 +142,6 @@ func TestOnlyOpenPostsAreShownWhileBlocksAreUnreadable(t *testing.T) {
 	}
 	ids = append(ids, f.post(t, f.bob, social.NewPost{Text: "x", Visibility: social.Followers}).ID)
 	r.err = store.ErrUnavailable
-	if got := shown(t, s, f.bob, ids, social.PostFilter{Unmuted: true}); got != "1001" {
-		t.Errorf("bob sees %s, want the public post and his own", got)
-	}
-	r.err = errors.New("broken")
 	if _, err := s.Views(t.Context(), f.bob, ids); !errors.Is(err, r.err) {
 		t.Errorf("%v", err)
 	}

@@ -25,7 +25,7 @@ func (s *Service) ByID(ctx context.Context, viewer social.Identity, ids []string
 			asked = append(asked, id)
 		}
 	}
-	seen, err := s.resolveConfirmed(withoutGuessing(ctx), viewer, asked)
+	seen, err := s.resolveConfirmed(ctx, viewer, asked)
 	if err != nil {
 		return nil, err
 	}
@@ -57,13 +57,3 @@ func (s *Service) resolveConfirmed(ctx context.Context, viewer social.Identity, 
 	}
 	return seen, err
 }
-
-type noGuessingKey struct{}
-
-// withoutGuessing returns a context in which a read fails if it cannot reach the blocks or follows that decide whether
-// the viewer sees a post. Other reads hide such a post, and carry on.
-func withoutGuessing(ctx context.Context) context.Context {
-	return context.WithValue(ctx, noGuessingKey{}, true)
-}
-
-func mustNotGuess(ctx context.Context) bool { return ctx.Value(noGuessingKey{}) != nil }

@@ -36,9 +36,9 @@ func (s *Service) applyConcise(ctx context.Context, viewer social.Identity, seen
 		return s.hideSilenced(ctx, seen)
 	case s.relations == nil || viewer.Anonymous():
 	case f.Followed || f.List != "":
-		return unlessUnavailable(s.hideUnwantedMentions(ctx, viewer, seen))
+		return s.hideUnwantedMentions(ctx, viewer, seen)
 	case f.Context == social.InAccount:
-		return unlessUnavailable(s.hideRepostsOfMuted(ctx, viewer, seen))
+		return s.hideRepostsOfMuted(ctx, viewer, seen)
 	}
 	return nil
 }

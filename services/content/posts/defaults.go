@@ -21,8 +21,7 @@ func (s *Service) CreateWithDefaults(ctx context.Context, who social.Identity, n
 	return s.publish(ctx, who, n, func(ctx context.Context, p social.Post) error { return s.vetFor(ctx, author, p, true) })
 }
 
-// WithDefaults fills in what a post leaves to its author's defaults. If they cannot be read, the post
-// gets no other defaults, but its visibility is never guessed, nor whether it is local-only.
+// WithDefaults fills in what a post leaves to its author's defaults.
 func (s *Service) WithDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.NewPost, error) {
 	n, _, err := s.applyDefaults(ctx, who, n)
 	return n, err
@@ -33,9 +32,8 @@ func (s *Service) applyDefaults(ctx context.Context, who social.Identity, n soci
 		return n, account{}, errAnonymous
 	}
 	author, err := s.confirmedAccount(ctx, who.User)
-	if errors.Is(err, store.ErrUnavailable) {
-		n.DefaultUnknown = true
-		return n, account{}, nil
+	if err != nil {
+		return n, account{}, err
 	}
 	if n.Visibility == "" {
 		n.Default = author.defaults.Visibility
@@ -47,18 +45,13 @@ func (s *Service) applyDefaults(ctx context.Context, who social.Identity, n soci
 	n.ReplyPolicy = cmp.Or(n.ReplyPolicy, author.defaults.ReplyPolicy)
 	n.Sensitive = n.Sensitive || author.defaults.Sensitive && !n.NotSensitive
 	n.DefaultLocalOnly = author.defaults.LocalOnly
-	return n, author, err
+	return n, author, nil
 }
 
 // takesLocalDefault reports whether its author's default decides if a post is local-only. Most apps cannot override
 // the default, so it leaves out what may be written for somebody on another server. answered is the parent's author.
 func takesLocalDefault(n social.NewPost, answered string) bool {
 	return !n.LocalOnly && !n.NotLocalOnly && n.Visibility != social.Direct && !social.IsRemote(answered)
-}
-
-// mayBeLocal reports whether a composed post could reach other servers against a default that could not be read.
-func (s *Service) mayBeLocal(ctx context.Context, n social.NewPost, p social.Post) bool {
-	return n.DefaultUnknown && takesLocalDefault(n, p.ReplyToAuthor) && s.federation != nil && s.federation.On(ctx)
 }
 
 // confirmedAccount returns an account that must exist. It fails with store.ErrUnavailable if the
@@ -73,7 +66,7 @@ func (s *Service) confirmedAccount(ctx context.Context, id string) (account, err
 	}
 	row, err := s.rows.Get(consistency.Majority(ctx), schema.User(id)) // it may have just signed up
 	if errors.Is(err, store.ErrNotFound) {
-		return account{}, errNoDefault
+		err = store.ErrUnavailable
 	}
 	if err != nil {
 		return account{}, fmt.Errorf("read user %s: %w", id, err)

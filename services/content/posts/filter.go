@@ -98,7 +98,7 @@ func (s *Service) applyFilter(ctx context.Context, viewer social.Identity, seen 
 		}
 	}
 	if f.Followed {
-		if err := unlessUnavailable(s.hideExclusive(ctx, viewer, seen)); err != nil {
+		if err := s.hideExclusive(ctx, viewer, seen); err != nil {
 			return err
 		}
 		if err := s.hideStrangers(ctx, viewer, seen); err != nil {

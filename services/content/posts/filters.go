@@ -52,11 +52,7 @@ func (s *Service) filtersFor(ctx context.Context, viewer social.Identity, self a
 	if !self.filters {
 		return viewerFilters{}, nil
 	}
-	found, err := s.filters.Get(ctx, viewer.User)
-	if errors.Is(err, store.ErrUnavailable) {
-		err = nil
-	}
-	return found, err
+	return s.filters.Get(ctx, viewer.User)
 }
 
 func (s *Service) readFilters(ctx context.Context, user string) (viewerFilters, error) {

@@ -29,7 +29,7 @@ func (s *Service) applyFollowOptions(ctx context.Context, viewer social.Identity
 	if len(keys) == 0 {
 		return nil
 	}
-	options, err := optional(s.rows.GetMany(ctx, keys))
+	options, err := s.rows.GetMany(ctx, keys)
 	for i, option := range options {
 		if v := seen[places[i]]; option.Exists() && (v.original != nil || !schema.DecodeLanguages(option).Admit(v.post.Language)) {
 			seen[places[i]] = resolved{}

@@ -45,7 +45,7 @@ func (s *Service) openLists(
 ) (lists []string, _ error) {
 	if f.Followed || f.Context == social.InHome {
 		hidden, err := s.withRow(ctx, []string{author}, func(id string) store.Key { return schema.HiddenReposts(viewer.User, id) })
-		if f.NoReposts = f.NoReposts || hidden[author]; unlessUnavailable(err) != nil {
+		if f.NoReposts = f.NoReposts || hidden[author]; err != nil {
 			return nil, err
 		}
 	}

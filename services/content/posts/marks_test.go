@@ -192,12 +192,12 @@ func TestPostIsShownWithoutCountsIfTheyAreUnreachable(t *testing.T) {
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
 	f.rows.Fail(func(keys []store.Key, _ bool) error {
-		if keys[0].Family == schema.FamilyPost {
+		if keys[0].Family != schema.CountsOfPost(p.ID).Family {
 			return nil
 		}
 		return store.ErrUnavailable
 	})
-	if got := f.shown(t, f.bob, p.ID); got.Text != "x" || got.Counts != nil || got.Viewer != nil {
+	if got := f.shown(t, f.bob, p.ID); got.Text != "x" || got.Counts != nil {
 		t.Errorf("%+v", got)
 	}
 }

@@ -71,7 +71,7 @@ func (s *Service) resolveMention(ctx context.Context, pending store.Entry) error
 		}
 		listed := schema.AuthorPost(p.Author, id)
 		rows, err := s.rows.GetMany(tx, []store.Key{schema.Post(id), listed})
-		if err != nil || schema.Undecided(rows[1]) != "" {
+		if err != nil || schema.Undecided(rows[1]) != "" { // fan-out decides first
 			return err
 		}
 		links, err := schema.DecodeLinks(rows[1])

@@ -73,11 +73,11 @@ func (s *Service) RepostWith(
 		other = schema.Reposted(who.User, original.ID)
 	}
 	return txn.Run(ctx, who.User, func(tx context.Context) error {
-		rows, err := optional(s.rows.GetMany(tx, []store.Key{other}))
+		rows, err := s.rows.GetMany(tx, []store.Key{other})
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(rows, crdt.Row.Exists) {
+		if !rows[0].Exists() {
 			if err := s.mark(tx, slices.Concat(ms, further)...); !errors.Is(err, store.ErrExists) {
 				return err
 			}
@@ -113,7 +113,7 @@ func (s *Service) RepostOf(ctx context.Context, who social.Identity, original st
 	return s.View(ctx, who, string(birth.Value))
 }
 
-// markPrivateReposts records which posts the viewer is known to have reposted to followers only.
+// markPrivateReposts records which posts the viewer has reposted to followers only.
 func (s *Service) markPrivateReposts(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	var keys []store.Key
 	var marks []*bool
@@ -125,7 +125,7 @@ func (s *Service) markPrivateReposts(ctx context.Context, viewer social.Identity
 	if len(keys) == 0 {
 		return nil
 	}
-	rows, err := optional(s.rows.GetMany(ctx, keys))
+	rows, err := s.rows.GetMany(ctx, keys)
 	for i, row := range rows {
 		*marks[i] = row.Exists()
 	}

@@ -175,12 +175,12 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 			mentionedIDs = mentioned(mentionedIDs, v.quoted.post)
 		}
 	}
-	// Counts and marks that are unavailable are omitted; the posts are still served.
+	// Counts that are unavailable are omitted; the posts are still served.
 	counts, err := optional(s.counts.GetMany(ctx, subjects))
 	if err != nil {
 		return nil, err
 	}
-	marks, err := optional(s.marks(ctx, viewer, subjects))
+	marks, err := s.marks(ctx, viewer, subjects)
 	if err != nil {
 		return nil, err
 	}

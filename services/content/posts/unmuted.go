@@ -2,11 +2,9 @@ package posts
 
 import (
 	"context"
-	"errors"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 // UnmutedLikes is Likes without the accounts that the viewer mutes.
@@ -22,7 +20,7 @@ func (s *Service) UnmutedReposts(ctx context.Context, viewer social.Identity, id
 // userLoader returns the users with some ids, with a zero User for each that is not shown.
 type userLoader = func(ctx context.Context, ids []string) ([]social.User, error)
 
-// unmutedUsers is like unblocked, but also omits the users whom the viewer is known to mute.
+// unmutedUsers is like unblocked, but also omits the users whom the viewer mutes.
 func (s *Service) unmutedUsers(viewer social.Identity) userLoader {
 	load := s.unblocked(viewer)
 	if s.relations == nil || viewer.Anonymous() {
@@ -30,7 +28,7 @@ func (s *Service) unmutedUsers(viewer social.Identity) userLoader {
 	}
 	return func(ctx context.Context, ids []string) ([]social.User, error) {
 		muted, err := s.relations.Muted(ctx, viewer.User, ids)
-		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+		if err != nil {
 			return nil, err
 		}
 		users, err := load(ctx, ids)

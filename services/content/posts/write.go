@@ -47,7 +47,6 @@ func (s *Service) publish(ctx context.Context, who social.Identity, n social.New
 }
 
 func (s *Service) create(ctx context.Context, who social.Identity, n social.NewPost, check postCheck, remember txn.Remember) (social.Post, error) {
-	asked := n
 	p, err := s.compose(ctx, who, &n)
 	if err != nil {
 		return social.Post{}, err
@@ -67,17 +66,9 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 			return social.Post{}, err
 		}
 		write := creation(p, p.ReplyToAuthor)
-		if isUndecided(asked, p) {
-			if p, write, err = s.undecided(asked, p); err != nil {
-				return social.Post{}, err
-			}
-		}
 		write.Independent = true
 		write.Mutations[0].Fields = append(write.Mutations[0].Fields, thread...)
 		write.Mutations[1].Fields = append(write.Mutations[1].Fields, s.federates(ctx, p)...)
-		if s.mayBeLocal(ctx, n, p) {
-			write.Mutations[1].Fields = append(write.Mutations[1].Fields, schema.Flag(schema.FieldMayBeLocal, true))
-		}
 		write.Mutations = append(write.Mutations, pendingMentions(p.ID, p.Text, s.hosts(n.Host), n.Names)...)
 		if err := remember(&write, p.ID); err != nil {
 			return social.Post{}, err
@@ -101,11 +92,8 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 	if err == nil {
 		p, err = s.attach(ctx, who, s.dated(p, kept), kept.Media)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return n, err
-	case isUndecided(n, p), s.mayBeLocal(ctx, kept, p):
-		return n, errNoDefault
 	}
 	if kept.Names == nil {
 		kept.Host = ""

@@ -247,7 +247,7 @@ func TestDelayedPostKeepsOriginalAudience(t *testing.T) {
 	}
 }
 
-func TestAVisibilityIsNeverGuessed(t *testing.T) {
+func TestNothingIsPostedWhileItsAuthorIsUnreachable(t *testing.T) {
 	w := newFixture(t, "")
 	w.rows.Fail(func(keys []store.Key, write bool) error {
 		if !write && slices.Contains(keys, schema.User(w.who["ann"].User)) {
@@ -255,13 +255,13 @@ func TestAVisibilityIsNeverGuessed(t *testing.T) {
 		}
 		return nil
 	})
-	undecided, chosen := w.post("ann", social.NewPost{Text: "for @bob?"}), w.post("ann", social.NewPost{Text: "for all", Visibility: social.Public})
-	if _, _, err := w.Post(t.Context(), w.who["ann"], social.NewPost{Text: "later"}, new(time.Now().Add(time.Hour))); !errors.Is(err, store.ErrUnavailable) {
-		t.Errorf("scheduling: %v", err)
+	for _, at := range []*time.Time{nil, new(time.Now().Add(time.Hour))} {
+		for _, n := range []social.NewPost{{Text: "for whom?"}, {Text: "for all", Visibility: social.Public}} {
+			if _, _, err := w.Post(t.Context(), w.who["ann"], n, at); !errors.Is(err, store.ErrUnavailable) {
+				t.Errorf("%q at %v: %v", n.Text, at, err)
+			}
+		}
 	}
-	w.rows.Fail(nil)
-	w.wantAudience(undecided, "direct: ann")
-	w.wantAudience(chosen, "public: "+everyone)
 }
 
 func TestPostsRepostsAndReportsShareOneLimit(t *testing.T) {

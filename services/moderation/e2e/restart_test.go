@@ -25,15 +25,18 @@ func TestFiltersApplyOnANodeThatRestartsWhileTheirOwnersAreDown(t *testing.T) {
 			deps.RulesFile = filepath.Join(dir, string(deps.Transport.Self()))
 		}
 		s.RunTest(func(w *simcluster.Simulation) {
-			w.Join("ada")
 			filter := social.NewFilter{Phrase: "cheap pills", Action: "block"}
 			testenv.Must(w.Operator().AddFilter(t.Context(), filter))
 			time.Sleep(2 * time.Minute) // an idle node reads the rules every minute
 
 			ring := w.Nodes[0].Store().Ring()
 			owners := ring.Owners(ring.PartitionOf(schema.User(social.Operators).Slot))
+			survives := func(n *simcluster.Node) bool { return !slices.Contains(owners, n.Name) }
+			ada := w.SignUpOwnedBy(1+slices.IndexFunc(w.Nodes[1:], survives), "ada")
+			w.Tokens["ada"] = ada.Session.Token
+			w.Converge()
 			for i, n := range w.Nodes {
-				if slices.Contains(owners, n.Name) {
+				if !survives(n) {
 					w.Crash(i)
 				}
 			}

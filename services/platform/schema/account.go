@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -268,4 +269,17 @@ func DecodeNotice(id string, row crdt.Row) (social.Notice, error) {
 		Action: social.Act(TextOf(row, FieldNoticeAct)), Reason: TextOf(row, FieldNoticeReason), Post: TextOf(row, FieldNoticePost),
 		Excerpt: TextOf(row, FieldNoticeText), EndsAt: TimeOf(row, FieldNoticeEnd),
 	}, nil
+}
+
+// PostingDefaults reads the defaults for new posts from a user row.
+func PostingDefaults(row crdt.Row) social.PostingDefaults {
+	return social.PostingDefaults{
+		Visibility: cmp.Or(social.Visibility(TextOf(row, FieldDefaultVisibility)), social.Public),
+		Language:   TextOf(row, FieldDefaultLanguage),
+		Sensitive:  IsSet(row, FieldDefaultSensitive),
+		LocalOnly:  IsSet(row, FieldDefaultLocalOnly),
+
+		QuotePolicy: social.QuotePolicy(TextOf(row, FieldDefaultQuotePolicy)),
+		ReplyPolicy: social.ReplyPolicy(TextOf(row, FieldReplyPolicy)),
+	}
 }

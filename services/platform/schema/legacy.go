@@ -11,7 +11,7 @@ import (
 )
 
 // This file handles the stored forms of older releases: posts without a current FieldNamed,
-// notifications stored as mentions, stored home timelines, and ended relations.
+// notifications stored as mentions, undecided posts, stored home timelines, and ended relations.
 
 // setLegacyEntities is setEntities for a text that an earlier build parsed. The post keeps the
 // hashtags and mentions found then. If it is not known which user a name referred to, the mention
@@ -104,4 +104,56 @@ func EndedSources(e store.Entry) ([]store.Key, error) {
 		return []store.Key{Agreed(other, user), Following(other, user), Applied(other, user)}, nil
 	}
 	return nil, fmt.Errorf("%w: ending %x", ErrMalformed, value)
+}
+
+// Releases up to 0.7.0 accepted a post whose author's defaults were unreachable. It is undecided: stored as a direct
+// post to nobody, with FieldUndecided. Fan-out adds FieldDecided, which replaces the audience in both of its rows.
+
+// Undecided returns the widest visibility that the post of an author post row may get, or "" if it has its own.
+func Undecided(row crdt.Row) social.Visibility {
+	if IsSet(row, FieldDecided) {
+		return ""
+	}
+	return social.Visibility(TextOf(row, FieldUndecided))
+}
+
+// decision is the Document in FieldDecided.
+type decision struct {
+	Visibility social.Visibility `json:"visibility"`
+	Mentions   []string          `json:"mentions,omitempty"`
+	To         []string          `json:"to,omitempty"`
+}
+
+// Decide returns the mutations that give an undecided post the visibility, mentions and recipients of p.
+func Decide(p social.Post) []store.Mutation {
+	decided := store.FieldValue{ID: FieldDecided, Value: Document(decision{p.Visibility, p.Mentions, p.To})}
+	return []store.Mutation{
+		{Key: Post(p.ID), Op: store.Update, Fields: []store.FieldValue{decided}},
+		{Key: AuthorPost(p.Author, p.ID), Op: store.Update, Fields: append(NewAuthorPost(p, "").Fields, decided)},
+	}
+}
+
+// DecideLocalOnly returns the mutations that give a post with FieldMayBeLocal its author's default.
+func DecideLocalOnly(author, id string, localOnly bool) []store.Mutation {
+	return []store.Mutation{
+		{Key: Post(id), Op: store.Update, Fields: []store.FieldValue{Flag(FieldLocalOnly, localOnly)}},
+		{Key: AuthorPost(author, id), Op: store.Update, Fields: []store.FieldValue{Flag(FieldLocalOnly, localOnly), Flag(FieldMayBeLocal, false)}},
+	}
+}
+
+// applyDecision sets the audience of p if its post or author post row has FieldDecided.
+func applyDecision(p *social.Post, row crdt.Row) error {
+	f, ok := row.Field(FieldDecided)
+	if !ok {
+		return nil
+	}
+	var d decision
+	if err := decodeDocument(f.Value, &d); err != nil {
+		return err
+	}
+	if d.Visibility.Validate() != nil {
+		return fmt.Errorf("%w: visibility %q", ErrMalformed, d.Visibility)
+	}
+	p.Visibility, p.Mentions, p.To = d.Visibility, d.Mentions, d.To
+	return nil
 }
