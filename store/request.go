@@ -57,6 +57,8 @@ type Request struct {
 	// its copies. It may be told twice, and concurrently. It must not block.
 	OnCommit func(Seen)
 
+	isPartOfWrite bool // it was derived from a Request with Writes
+
 	missed atomic.Bool
 	gaps   atomic.Uint64
 	began  atomic.Uint64
@@ -110,7 +112,7 @@ func WithRequest(ctx context.Context, r *Request) context.Context {
 // Durability, unless it has one.
 func WithSession(ctx context.Context, next *Request) context.Context {
 	if r := RequestOf(ctx); r != nil {
-		next.Durability = cmp.Or(next.Durability, r.Durability)
+		next.Durability, next.isPartOfWrite = cmp.Or(next.Durability, r.Durability), r.Confirms()
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		for _, w := range r.session {
@@ -125,6 +127,9 @@ func RequestOf(ctx context.Context) *Request {
 	r, _ := ctx.Value(requestKey{}).(*Request)
 	return r
 }
+
+// Confirms reports whether the call's success may tell its client that something is stored. r may be nil.
+func (r *Request) Confirms() bool { return r != nil && (r.Writes || r.isPartOfWrite) }
 
 // Miss records that an owner did not answer a read with consistency Everyone.
 func (r *Request) Miss() {

@@ -46,16 +46,15 @@ func (b basis) matcher() func(store.Key) bool {
 }
 
 // confirmUnchanged returns the number of copies for a write that has changed nothing.
-func (wp *writePath) confirmUnchanged(ctx context.Context, p store.Partition, b basis, g goal) (int, error) {
-	rep := wp.replicator
+func (rep *replicator) confirmUnchanged(ctx context.Context, p store.Partition, b basis, g goal) (int, error) {
 	if rep.isAlone() {
 		return 1, rep.judge(g, 1, false)
 	}
-	all := wp.placement.Load().sets[p].owners
-	owners := slices.DeleteFunc(slices.Clone(all), func(owner p2p.NodeID) bool { return !wp.net.alive(owner) })
+	all := rep.placement.Load().sets[p].owners
+	owners := slices.DeleteFunc(slices.Clone(all), func(owner p2p.NodeID) bool { return !rep.net.alive(owner) })
 	wanted := rep.wantedCopies(g)
-	lacking := wp.partitions[p].lackedBy(owners, wanted > defaultCopies)
-	copies, err := wp.confirm(ctx, p, lacking, b, g)
+	lacking := rep.partitions[p].lackedBy(owners, wanted > defaultCopies)
+	copies, err := rep.confirm(ctx, p, lacking, b, g)
 	if copies > 0 || err != nil {
 		return copies, err
 	}
@@ -64,33 +63,96 @@ func (wp *writePath) confirmUnchanged(ctx context.Context, p store.Partition, b 
 }
 
 // confirmEarlier waits until those of some dots that have changed b are on a second disk, unless they are known to be.
-func (wp *writePath) confirmEarlier(ctx context.Context, p store.Partition, dots *causal.Vector, b basis, g goal) error {
+func (rep *replicator) confirmEarlier(
+	ctx context.Context, p store.Partition, dots *causal.Vector, b basis, g goal,
+) error {
 	g.durability = store.Default
-	if dots == nil || g.takesOne || wp.replicator.minCopies(g) == 1 && wp.replicator.isAlone() {
+	if dots == nil || g.takesOne || rep.minCopies(g) == 1 && rep.isAlone() {
 		return nil
 	}
-	still := wp.partitions[p].unconfirmedDots()
+	still := rep.partitions[p].unconfirmedDots()
 	if still == nil {
 		return nil
 	}
-	_, err := wp.confirm(ctx, p, still.Intersect(dots), b, g)
+	_, err := rep.confirm(ctx, p, still.Intersect(dots), b, g)
 	return err
 }
 
 // confirm sends those of some dots that have changed b once more, and waits for their copies. It returns 0 if there
 // are none.
-func (wp *writePath) confirm(
+func (rep *replicator) confirm(
 	ctx context.Context, p store.Partition, dots *causal.Vector, b basis, g goal,
 ) (copies int, _ error) {
-	deltas, size, err := wp.copies.deltasOf(p, dots, b)
+	deltas, size, err := rep.net.copies.deltasOf(p, dots, b)
 	if err != nil || len(deltas) == 0 {
 		return 0, err
 	}
 	if size > maxResent {
-		return 1, wp.replicator.judge(g, 1, false)
+		return 1, rep.judge(g, 1, false)
 	}
-	receipt, err := wp.replicator.waitCopies(ctx, store.Receipt{Copies: 1}, wp.replicator.resend(p, deltas), g)
+	receipt, err := rep.waitCopies(ctx, store.Receipt{Copies: 1}, rep.resend(p, deltas), g)
 	return receipt.Copies, err
+}
+
+// confirmRows is confirmEarlier for all writes so far, and for a request that has written nothing.
+func (rep *replicator) confirmRows(ctx context.Context, p store.Partition, b basis, g goal) error {
+	return unwritten(rep.confirmEarlier(ctx, p, rep.partitions[p].unconfirmedDots(), b, g))
+}
+
+// confirmReadsAt has a transaction, if it ends without a write, confirm the rows that it has read from a node.
+func (rep *replicator) confirmReadsAt(ctx context.Context, node p2p.NodeID, p store.Partition) {
+	g := rep.goalOf(ctx)
+	if !store.RequestOf(ctx).Confirms() || g.takesOne {
+		return
+	}
+	transact.Of(ctx).IfUnwritten(string(node), func(ctx context.Context, reads []transact.Check) (err error) {
+		if node == rep.cfg.Self {
+			err = rep.confirmRows(ctx, p, basis{reads: reads}, g)
+		} else {
+			within, cancel := context.WithTimeout(ctx, writeAttempt)
+			defer cancel()
+			err = rep.net.call(within, node, protoConfirm, confirmRequest{p, encodeChecks(reads)}, new(struct{}))
+		}
+		if err != nil {
+			return errUnconfirmed
+		}
+		return nil
+	})
+}
+
+type confirmRequest struct {
+	Partition store.Partition `cbor:"1,keyasint"`
+	Reads     []wire.Check    `cbor:"2,keyasint"`
+}
+
+func (rep *replicator) handleConfirm(ctx context.Context, _ p2p.NodeID, r confirmRequest) (none struct{}, _ error) {
+	reads, err := rep.decodeChecks(r.Partition, r.Reads)
+	if err != nil || int(r.Partition) >= len(rep.partitions) {
+		return none, wire.ErrMalformed
+	}
+	return none, rep.confirmRows(ctx, r.Partition, basis{reads: reads}, rep.goalFor(store.Default))
+}
+
+// isUnconfirmed reports whether a transaction's read, which has been served, may have seen a write that has no
+// second copy.
+func (lc *localCopies) isUnconfirmed(r readRequest) bool {
+	dots := lc.partitions[r.Partition].unconfirmedDots()
+	if dots == nil {
+		return false
+	}
+	var b basis
+	for _, key := range r.Keys {
+		k, _, _ := wire.ConsumeKey(key) // the read has checked it
+		b.mutations = append(b.mutations, store.Mutation{Key: k})
+	}
+	for _, counted := range r.Counted {
+		b.reads = append(b.reads, transact.Check{Read: store.CountRead(counted)})
+	}
+	if r.Range != nil {
+		b.reads = append(b.reads, transact.Check{Read: store.RangeRead(*r.Range)})
+	}
+	deltas, _, err := lc.deltasOf(r.Partition, dots, b)
+	return err != nil || len(deltas) > 0
 }
 
 // unwritten returns the error of a request that has written nothing, and has waited for earlier writes.

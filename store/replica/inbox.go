@@ -39,6 +39,7 @@ const (
 	protoRestore   = "replica/restore"   // rows of a backup
 
 	protoFlushAfter = "replica/flush/6" // as protoFlush, once the receiver has applied a write
+	protoConfirm    = "replica/confirm" // reads -> nothing, when the writes of their rows are on a second disk
 )
 
 // ackMark begins a message with acknowledgements. No batch has this version.

@@ -46,12 +46,9 @@ func (wp *writePath) handleWrite(
 	if err != nil {
 		return writeReply{}, err
 	}
-	checks := make([]transact.Check, len(request.Checks))
-	for i, c := range request.Checks {
-		checks[i] = transact.Check{Read: store.Read{Kind: c.Kind, Range: c.Span.Range()}, Digest: c.Digest}
-		if c.Kind > store.ReadCount || wp.partitionOf(c.Span.Slot) != p || c.Span.Limit < 1 {
-			return writeReply{}, wire.ErrMalformed
-		}
+	checks, err := wp.decodeChecks(p, request.Checks)
+	if err != nil {
+		return writeReply{}, err
 	}
 	var until time.Time
 	if request.Until != 0 {
@@ -80,9 +77,7 @@ func (wp *writePath) writeRemote(
 	request := writeRequest{
 		Write: w, Demand: d, Durability: g.durability, TakesOne: g.takesOne, ID: store.RequestOf(ctx).Name(),
 	}
-	for _, c := range checks {
-		request.Checks = append(request.Checks, wire.Check{Kind: c.Kind, Span: wire.SpanOf(c.Range), Digest: c.Digest})
-	}
+	request.Checks = encodeChecks(checks)
 	var ahead time.Duration // at least, of the coordinator's clock
 	return withLease(ctx, func(until time.Time, length time.Duration) (store.Receipt, error) {
 		if length > 0 {
@@ -131,4 +126,22 @@ func (wp *writePath) sendWrite(
 		return receipt, store.ErrExists
 	}
 	return receipt, nil
+}
+
+func encodeChecks(checks []transact.Check) (encoded []wire.Check) {
+	for _, c := range checks {
+		encoded = append(encoded, wire.Check{Kind: c.Kind, Span: wire.SpanOf(c.Range), Digest: c.Digest})
+	}
+	return encoded
+}
+
+func (b *base) decodeChecks(p store.Partition, encoded []wire.Check) ([]transact.Check, error) {
+	checks := make([]transact.Check, len(encoded))
+	for i, c := range encoded {
+		checks[i] = transact.Check{Read: store.Read{Kind: c.Kind, Range: c.Span.Range()}, Digest: c.Digest}
+		if c.Kind > store.ReadCount || b.partitionOf(c.Span.Slot) != p || c.Span.Limit < 1 {
+			return nil, wire.ErrMalformed
+		}
+	}
+	return checks, nil
 }

@@ -36,6 +36,8 @@ type readReply struct {
 	Now    []byte   `cbor:"3,keyasint,omitempty"` // the vector of the answering node when it compared Seen
 	Counts []int    `cbor:"4,keyasint,omitempty"` // of Counted
 	More   bool     `cbor:"5,keyasint,omitempty"` // Rows ends early, because the rest does not fit into the message
+	// Unconfirmed means that a transaction has read a write that has no second copy yet.
+	Unconfirmed bool `cbor:"6,keyasint,omitempty"`
 }
 
 // truncate drops the rows that do not fit into a message.
@@ -69,6 +71,9 @@ func (rp *readPath) handleRead(ctx context.Context, from p2p.NodeID, request rea
 		return readReply{}, wire.ErrMalformed
 	}
 	defer func(began time.Time) { rp.net.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
+	if request.Demand.Coordinator {
+		defer func() { reply.Unconfirmed = err == nil && rp.copies.isUnconfirmed(request) }()
+	}
 	if request.Partial {
 		defer reply.truncate()
 	}
@@ -200,7 +205,11 @@ const (
 // ask sends a read to a node.
 func (rp *readPath) ask(ctx context.Context, node p2p.NodeID, request readRequest, reply *readReply) error {
 	request.ID = store.RequestOf(ctx).Name()
-	return rp.net.attempt(ctx, node, protoRead, request, reply)
+	err := rp.net.attempt(ctx, node, protoRead, request, reply)
+	if err == nil && reply.Unconfirmed {
+		rp.replicator.confirmReadsAt(ctx, node, request.Partition)
+	}
+	return err
 }
 
 // getRemote reads keys on another node, in as many requests as they and their rows need.

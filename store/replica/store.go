@@ -297,6 +297,7 @@ func (s *Store) register() {
 	handle(nw, protoDeliver, s.changeStream.subscriber.HandleDeliver)
 	handle(nw, protoFlush, s.changeStream.publisher.HandleFlush)
 	handle(nw, protoFlushAfter, s.writePath.handleFlushAfter)
+	handle(nw, protoConfirm, s.replicator.handleConfirm)
 	handle(nw, protoWrite, unlessDraining(nw, s.writePath.handleWrite))
 	handle(nw, protoWrites, unlessDraining(nw, s.writePath.handleWrites))
 	handle(nw, protoRestore, backupHost{s.writePath}.handleRestore)

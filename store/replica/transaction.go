@@ -61,6 +61,9 @@ func (m batchRead[Q, A]) atCoordinator(ctx context.Context, qs []Q) ([]A, error)
 		return nil, store.ErrUnavailable
 	}
 	p, serial := m.rp.partitionOf(slot), transact.Of(ctx).Serial(slot)
+	if m.rp.stores(p) {
+		m.rp.replicator.confirmReadsAt(ctx, m.rp.cfg.Self, p)
+	}
 	if m.rp.Current(ctx, slot) && !m.rp.standsIn(p, serial) && !m.rp.failedOver(p) {
 		return m.anywhere(ctx, qs) // this node's rows, through the cache
 	}

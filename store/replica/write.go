@@ -219,12 +219,11 @@ func (wp *writePath) acknowledge(
 	receipt = store.Receipt{Partition: p, Dot: local.delta.dot, Copies: 1}
 	switch isFound := errors.Is(local.err, store.ErrExists); {
 	case errors.Is(local.err, store.ErrNotFound):
-		err = wp.confirmEarlier(ctx, p, wp.partitions[p].unconfirmedDots(), b, g)
-		return store.Receipt{}, cmp.Or(unwritten(err), local.err)
+		return store.Receipt{}, cmp.Or(wp.replicator.confirmRows(ctx, p, b, g), local.err)
 	case local.err != nil && !isFound:
 		return store.Receipt{}, local.err
 	case len(local.delta.rows) == 0:
-		receipt.Copies, err = wp.confirmUnchanged(ctx, p, b, g)
+		receipt.Copies, err = wp.replicator.confirmUnchanged(ctx, p, b, g)
 		if err = unwritten(err); isFound && errors.Is(err, store.ErrDurability) {
 			err = nil // it would pass for a write of this request
 		}
@@ -236,7 +235,7 @@ func (wp *writePath) acknowledge(
 	} else {
 		receipt, err = wp.replicator.waitCopies(ctx, receipt, local.delivery, g)
 	}
-	if receipt.Copies > 1 && wp.confirmEarlier(ctx, p, earlier, b, g) != nil {
+	if receipt.Copies > 1 && wp.replicator.confirmEarlier(ctx, p, earlier, b, g) != nil {
 		receipt.Copies, err = 1, errOneCopy
 	}
 	return receipt, err

@@ -167,8 +167,7 @@ func (wp *writePath) writeManyHere(ctx context.Context, ws []store.Write, urgent
 		case len(local.delta.rows) > 0:
 			_, err = wp.replicator.waitCopies(ctx, store.Receipt{Copies: 1}, local.delivery, g)
 		default:
-			earlier := wp.partitions[local.partition].unconfirmedDots()
-			err = wp.confirmEarlier(ctx, local.partition, earlier, basis{mutations: local.write.Mutations}, g)
+			err = wp.replicator.confirmRows(ctx, local.partition, basis{mutations: local.write.Mutations}, g)
 		}
 		if err != nil {
 			return nil, errOneCopy // not one that would let the sender try another owner

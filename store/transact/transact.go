@@ -2,10 +2,12 @@
 package transact
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,8 +37,8 @@ var errContended = fmt.Errorf("%w: %w", store.ErrOverloaded, store.ErrConflict)
 // that write. If it keeps conflicting, the error is both store.ErrConflict and store.ErrOverloaded.
 //
 // For other slots, and after the commit, tx is an ordinary context. A run that does not write is not
-// validated: each of its reads was current when it was made. A transaction inside another one of the same slot is
-// part of it.
+// validated: each of its reads was current when it was made. In a request that may write, it fails if
+// it has read a write that cannot get its second copy. A transaction inside another one of the same slot is part of it.
 func Run(ctx context.Context, slot store.Slot, decide func(tx context.Context) error) error {
 	return run(ctx, slot, false, decide)
 }
@@ -54,10 +56,12 @@ func run(ctx context.Context, slot store.Slot, serial bool, decide func(tx conte
 	for n := 1; ; n++ {
 		t := &Transaction{slot: slot, serial: serial}
 		err := decide(context.WithValue(ctx, transactionKey{}, t))
-		if !t.end() {
+		switch conflicted, wrote := t.end(); {
+		case wrote:
 			return err
-		}
-		if n == maxRuns {
+		case !conflicted:
+			return cmp.Or(t.confirm(ctx), err)
+		case n == maxRuns:
 			return errContended
 		}
 		select {
@@ -78,6 +82,12 @@ type Transaction struct {
 	checks     []Check
 	ended      bool
 	conflicted bool
+	confirms   []confirmation
+}
+
+type confirmation struct {
+	source string
+	run    func(context.Context, []Check) error
 }
 
 type transactionKey struct{}
@@ -130,12 +140,37 @@ func (t *Transaction) Commit(slot store.Slot, write func([]Check) (store.Receipt
 	return receipt, err
 }
 
-// end ends the run, and reports whether it had a conflict.
-func (t *Transaction) end() (conflicted bool) {
+// IfUnwritten sets the function that confirms the reads from a source, if the run ends without a write.
+func (t *Transaction) IfUnwritten(source string, confirm func(context.Context, []Check) error) {
+	if t == nil {
+		return
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.ended = true
-	return t.conflicted
+	if !t.ended && !slices.ContainsFunc(t.confirms, func(c confirmation) bool { return c.source == source }) {
+		t.confirms = append(t.confirms, confirmation{source, confirm})
+	}
+}
+
+// confirm calls the functions of IfUnwritten, after end.
+func (t *Transaction) confirm(ctx context.Context) error {
+	t.mu.Lock()
+	checks, confirms := t.checks, t.confirms
+	t.mu.Unlock()
+	for _, c := range confirms {
+		if err := c.run(ctx, checks); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// end ends the run, and reports whether it had a conflict, or else has written.
+func (t *Transaction) end() (conflicted, wrote bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	wrote, t.ended = t.ended, true
+	return t.conflicted, wrote
 }
 
 // Check is a read with a digest of its result. Equal checks mean that the result has not changed.
