@@ -199,7 +199,7 @@ func (n *Node) startFiles(purges *media.Purges) *files.Service {
 	return files.New(files.Config{
 		Rows: n.store, Blocks: n.blocks, Now: n.deps.Now,
 		Purged:      purges.Purged,
-		PartitionOf: n.partitionOf,
+		PartitionOf: n.partitionOf, CheckWritable: n.store.CheckWritable,
 	})
 }
 

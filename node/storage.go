@@ -113,10 +113,11 @@ func (n *Node) makeBlocks() {
 	}
 	n.blocks = blocks.New(blocks.Config{
 		Disk: disk, Cache: n.deps.Cache, Transport: n.deps.Transport,
-		Ring:   func() *ring.Ring { return n.store.Ring() },
-		Serves: n.serves,
-		Alive:  n.deps.Members.Alive,
-		Order:  func(nodes []p2p.NodeID) []p2p.NodeID { return n.store.Healthiest(nodes) },
+		Ring:     func() *ring.Ring { return n.store.Ring() },
+		Serves:   n.serves,
+		Alive:    n.deps.Members.Alive,
+		Order:    func(nodes []p2p.NodeID) []p2p.NodeID { return n.store.Healthiest(nodes) },
+		Confirms: func(ctx context.Context, copies int, isOpen bool) bool { return n.store.Confirms(ctx, copies, isOpen) },
 		Used: func(from store.BlockID, limit int) ([]store.BlockID, bool, error) {
 			return files.Used(n.store.ScanIndexHeld, from, limit)
 		},

@@ -18,10 +18,10 @@ type BlockID [sha256.Size]byte
 // Blocks stores blocks, the immutable chunks of file content. Each block is stored on the owners of
 // the slot that its ID determines. Package store/blocks implements it, on any node.
 type Blocks interface {
-	// Put stores a block with as many durable copies as the context's Request requires. A block
-	// that no row references is deleted after a day. Put does not retain data.
+	// Put stores a block with as many durable copies as the context's Request requires, or fails with
+	// ErrUnavailable. A block that no row references is deleted after a day. Put does not retain data.
 	Put(ctx context.Context, data []byte) (BlockID, error)
-	// Get returns the content of a block, or ErrNotFound if no owner has it.
+	// Get returns the content of a block, or ErrNotFound if no node has it.
 	Get(ctx context.Context, id BlockID) ([]byte, error)
 }
 

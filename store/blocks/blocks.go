@@ -34,6 +34,9 @@ type Config struct {
 	Alive  func(p2p.NodeID) bool
 	// Order sorts nodes in the order in which to try them, healthiest first.
 	Order func([]p2p.NodeID) []p2p.NodeID
+	// Confirms reports whether a number of copies confirms a write of a context's request, as for rows. isOpen says
+	// that a reachable node may still store another.
+	Confirms func(ctx context.Context, copies int, isOpen bool) bool
 	// Used returns the blocks that rows on this node reference, in ID order starting at from, and
 	// whether more follow.
 	Used func(from store.BlockID, limit int) (used []store.BlockID, more bool, err error)
@@ -94,7 +97,7 @@ func New(cfg Config) *Store {
 // updateReserve recomputes how much space to leave free.
 func (s *Store) updateReserve() { s.reserve.Store(2 * s.cfg.Reserve()) }
 
-// nodes returns the nodes to try for a partition: its owners, followed by the other nodes, which
+// nodes returns the nodes to try for a partition: its owners, followed by the other members, which
 // may hold its blocks while owners are unreachable. This node comes first if it is an owner, then
 // the healthiest.
 func (s *Store) nodes(r *ring.Ring, p store.Partition) []p2p.NodeID {
@@ -103,6 +106,11 @@ func (s *Store) nodes(r *ring.Ring, p store.Partition) []p2p.NodeID {
 	for _, n := range r.Ranked(p) {
 		if !slices.Contains(owners, n) && s.alive(n) {
 			owners = append(owners, n)
+		}
+	}
+	for _, m := range r.View().Members() { // Ranked lacks those of weight 0
+		if m.State != ring.Gone && !slices.Contains(owners, m.Node) && s.alive(m.Node) {
+			owners = append(owners, m.Node)
 		}
 	}
 	return owners
@@ -151,8 +159,10 @@ func (s *Store) drop(h Held) error {
 	return err
 }
 
-// callTimeout is how long a call may make no progress. Then its node counts as unreachable.
+// callTimeout is how long a call may make no progress. Then it fails with errSilent.
 const callTimeout = 10 * time.Second
+
+var errSilent = fmt.Errorf("%w: it does not answer", p2p.ErrUnreachable)
 
 // callHedged calls nodes until wanted calls have succeeded, and returns the number of successes and
 // the errors of the other calls. It runs as many calls at once as are still needed, and starts one
@@ -178,7 +188,7 @@ func callHedged(
 			defer cancel()
 			err := call(within, node)
 			if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-				err = fmt.Errorf("%w: it does not answer", p2p.ErrUnreachable)
+				err = errSilent
 			}
 			results <- err
 		})

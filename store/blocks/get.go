@@ -58,7 +58,10 @@ func (s *Store) Recycle(data []byte) {
 	}
 }
 
-// fetch gets a block from another node.
+// errHolderAway is the error for a block that all its owners lack, while a node that may hold it for them is away.
+var errHolderAway = fmt.Errorf("%w: no reachable node has it", store.ErrUnavailable)
+
+// fetch gets a block from another node. It returns store.ErrNotFound only if every member has said that it lacks it.
 func (s *Store) fetch(ctx context.Context, id store.BlockID) ([]byte, error) {
 	r := s.cfg.Ring()
 	if r == nil {
@@ -66,7 +69,7 @@ func (s *Store) fetch(ctx context.Context, id store.BlockID) ([]byte, error) {
 	}
 	var mu sync.Mutex
 	var found []byte
-	nodes := s.others(r, r.PartitionOf(id.Slot()))
+	nodes, asksAll := s.others(r, r.PartitionOf(id.Slot())), s.allReachable(r)
 	hedge := time.NewTicker(getHedgeDelay)
 	defer hedge.Stop()
 	good, errs := callHedged(ctx, nodes, 1, hedge, func(ctx context.Context, node p2p.NodeID) error {
@@ -94,6 +97,9 @@ func (s *Store) fetch(ctx context.Context, id store.BlockID) ([]byte, error) {
 		if !errors.Is(err, store.ErrNotFound) {
 			return nil, fmt.Errorf("block %s: %w: %w", id, store.ErrUnavailable, err)
 		}
+	}
+	if !asksAll {
+		return nil, fmt.Errorf("block %s: %w", id, errHolderAway)
 	}
 	return nil, fmt.Errorf("block %s: %w", id, store.ErrNotFound)
 }

@@ -318,6 +318,8 @@ func (w *walk) fetch(ctx context.Context, id store.BlockID) error {
 		return ctx.Err()
 	case err == nil:
 		return nil
+	case errors.Is(err, errHolderAway): // it may be lost, so a change of the ring must not wait for it
+		w.s.unfetched.Store(&id)
 	case !errors.Is(err, store.ErrNotFound):
 		w.unfetched.Add(1)
 		w.s.unfetched.Store(&id)

@@ -3,6 +3,7 @@ package blocks
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -19,8 +20,8 @@ const (
 )
 
 // Put implements store.Blocks. It sends the block only to the required number of owners; the others
-// fetch it when they see a reference to it. If owners are unreachable, other nodes hold the block
-// for them.
+// fetch it when they see a reference to it. If owners are unreachable, silent or full, other nodes
+// hold the block for them.
 func (s *Store) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 	id := store.BlockIDOf(data)
 	if len(data) > store.MaxBlock {
@@ -55,38 +56,46 @@ func (s *Store) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 	sending := bulk.WithProgress(ctx, func() { hedge.Reset(putHedgeDelay) })
 	copies, errs := callHedged(sending, nodes, wanted, hedge, func(ctx context.Context, node p2p.NodeID) error {
 		if node == s.self {
-			return s.putLocal(id, data)
+			return s.accept(id, data)
 		}
 		_, err := s.call(ctx, node, protoPut, message)
 		return err
 	})
-	if err := checkCopies(ctx, copies, wanted, durability, errs); err != nil {
+	if err := s.checkCopies(ctx, copies, wanted, errs); err != nil {
 		return id, err
 	}
 	request.Record(store.Receipt{Partition: p, Copies: copies})
 	return id, nil
 }
 
-// checkCopies returns an error if a block has too few copies. As with rows, a write with default
-// durability succeeds with fewer copies, and reports their number, if nodes are unreachable. A
-// rejection by a reachable node is an error.
-func checkCopies(ctx context.Context, copies, wanted, durability int, errs []error) error {
+// accept stores a new block. If this node only holds it for the owners, Run soon hands it over.
+func (s *Store) accept(id store.BlockID, data []byte) error {
+	err := s.putLocal(id, data)
+	if r := s.cfg.Ring(); err == nil && r != nil && !s.stores(r, r.PartitionOf(id.Slot())) {
+		s.needsPass.Store(true)
+	}
+	return err
+}
+
+// checkCopies returns an error if a block has too few copies, given the errors of the nodes that have not stored it.
+// The error of a node that has rejected it comes first, since it says what to do. It is never store.ErrDurability,
+// which promises that a write is kept.
+func (s *Store) checkCopies(ctx context.Context, copies, wanted int, errs []error) error {
 	if copies >= wanted {
 		return nil
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+	isOpen := false
 	for _, err := range errs {
-		if !errors.Is(err, p2p.ErrUnreachable) {
+		if !errors.Is(err, p2p.ErrUnreachable) && !errors.Is(err, store.ErrUnavailable) {
 			return err
 		}
+		isOpen = isOpen || errors.Is(err, errSilent)
 	}
-	switch {
-	case copies == 0:
-		return store.ErrUnavailable
-	case durability != store.Default:
-		return store.ErrDurability
+	if !s.cfg.Confirms(ctx, copies, isOpen) {
+		return fmt.Errorf("%w: %d of %d nodes have stored a block of the file", store.ErrUnavailable, copies, wanted)
 	}
 	return nil
 }

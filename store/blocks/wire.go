@@ -60,7 +60,7 @@ func (s *Store) answerPut(data []byte) ([]byte, error) {
 	if len(data) > store.MaxBlock {
 		return nil, store.ErrTooLarge
 	}
-	return nil, s.putLocal(store.BlockIDOf(data), data)
+	return nil, s.accept(store.BlockIDOf(data), data)
 }
 
 func (s *Store) answerGet(request []byte) ([]byte, error) {

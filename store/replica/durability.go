@@ -74,12 +74,9 @@ func (rep *replicator) leastCopies(g goal) int {
 	return rep.wantedCopies(g)
 }
 
-// LeastCopies returns the fewest durable copies that confirm a write of a context's request.
-func (wp *writePath) LeastCopies(ctx context.Context) int {
-	if wp.placement.Load() == nil {
-		return defaultCopies
-	}
-	return wp.replicator.leastCopies(wp.replicator.goalOf(ctx))
+// Confirms reports whether a number of durable copies confirms a write of a context's request. isOpen is as for judge.
+func (wp *writePath) Confirms(ctx context.Context, copies int, isOpen bool) bool {
+	return wp.placement.Load() != nil && wp.replicator.judge(wp.replicator.goalOf(ctx), copies, isOpen) == nil
 }
 
 // CheckWritable returns store.ErrAlone if a write of a context's request needs a second storage node, and this node

@@ -17,6 +17,9 @@ const emojiSide = 256
 // UploadEmoji stores an image that belongs to no account. It keeps its animation, and its preview
 // has none. Like any upload, it is deleted after a day unless something uses it.
 func (s *Service) UploadEmoji(ctx context.Context, r io.Reader) (social.Media, error) {
+	if err := s.cfg.Files.CheckWritable(ctx); err != nil {
+		return social.Media{}, err
+	}
 	r, add := s.screened(r, s.add)
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := detectPicture(body)

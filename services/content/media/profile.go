@@ -54,6 +54,9 @@ func (s *Service) UploadCommunityImage(ctx context.Context, which social.Communi
 
 // uploadPicture stores an image, scaled down to at most side pixels each way.
 func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, side int, steps ...func(context.Context, pictures.Picture, int) (pictures.Picture, error)) (social.Media, error) {
+	if err := s.cfg.Files.CheckWritable(ctx); err != nil {
+		return social.Media{}, err
+	}
 	r, add := s.screened(r, s.add)
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := detectPicture(body)

@@ -43,6 +43,9 @@ func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, 
 	if err := checkDescription(description); err != nil {
 		return social.Media{}, err
 	}
+	if err := s.cfg.Files.CheckWritable(ctx); err != nil {
+		return social.Media{}, err
+	}
 	m := schema.Medium{Owner: who.User}
 	m.Description = description
 	return s.process(ctx, m, r, s.add)

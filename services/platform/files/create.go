@@ -65,7 +65,19 @@ func (s *Service) CreateFor(ctx context.Context, owner string, r io.Reader, limi
 	return f, rest, err
 }
 
+// CheckWritable returns store.ErrAlone if the node knows that it cannot store a file on enough disks. Create checks
+// that before it reads. Call it first if you take the content before Create does.
+func (s *Service) CheckWritable(ctx context.Context) error {
+	if s.cfg.CheckWritable == nil {
+		return nil
+	}
+	return s.cfg.CheckWritable(ctx)
+}
+
 func (s *Service) create(ctx context.Context, d *draft, r io.Reader, limit int64, finish func(context.Context, File) error) (File, error) {
+	if err := s.CheckWritable(ctx); err != nil {
+		return File{}, err
+	}
 	ctx, cancel := context.WithTimeoutCause(withSession(ctx), UnreferencedTTL, ErrTooSlow)
 	defer cancel()
 	f, err := s.fill(ctx, d, r, limit)

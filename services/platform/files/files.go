@@ -24,7 +24,7 @@ var ErrTooLarge = errors.New("files: the content is too large")
 // UnreferencedTTL is how long a file is kept if nothing refers to it.
 const UnreferencedTTL = 24 * time.Hour
 
-// Config holds the dependencies of a Service. All but Now are required.
+// Config holds the dependencies of a Service. Rows and Blocks are required.
 type Config struct {
 	Rows   store.Rows
 	Blocks store.Blocks
@@ -33,6 +33,8 @@ type Config struct {
 	PartitionOf func(store.Slot) store.Partition
 	// Purged, which may be nil, returns a test for blocks that knows the latest purges. Blocks learns of them later.
 	Purged func(context.Context) func(blocks ...string) bool
+	// CheckWritable, which may be nil, fails if the node knows that a write of the request would not be confirmed.
+	CheckWritable func(context.Context) error
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
