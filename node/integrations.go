@@ -55,6 +55,7 @@ func (n *Node) buildIntegrations(c communityParts) (i integrationParts, err erro
 		Rows: n.store, Users: c.users, Posts: c.posts, PartitionOf: n.partitionOf, Backlog: n.fanout.Pending,
 		Pacer: n.store, Now: n.deps.Now,
 	})
+	n.schedule(i.imports.Relist())
 	i.takeover = &takeover.Service{
 		Rows: n.store, Bulk: i.imports, Files: n.files, Users: c.users, SignOn: c.signOn, OAuth: c.oauth, Push: c.push,
 		Federation: c.federation, Policy: n.policy, Moderation: c.moderation,

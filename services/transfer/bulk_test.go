@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
 )
@@ -86,6 +88,62 @@ func TestImportedPostsKeepAllTheirRepliesAndLikes(t *testing.T) {
 			}
 		}
 		s.Equal(fmt.Sprint(threads*(depth-1), threads*depth), replies, likes)
+	})
+}
+
+// Earlier releases could write a post after its replies and likes.
+func TestRepliesThatAnEarlierImportLeftUnlistedAreListedWithoutNotifications(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		const file = `{"type":"user","id":"bob","username":"bob"}
+{"type":"post","id":"1","author":"@carl","text":"first"}
+{"type":"post","id":"2","author":"bob","text":"open","reply_to":"1"}
+{"type":"post","id":"3","author":"bob","text":"for @carl","reply_to":"1","visibility":"direct"}
+{"type":"like","user":"bob","post":"1"}
+`
+		ctx, rows, carl := s.T.Context(), s.Nodes[0].Store(), s.SignUp(0, "carl")
+		s.Converge()
+		s.Send(0, simcluster.TheOperator(), "POST", "/v1/bulk", file)
+		s.Settle()
+		post := testenv.Must(s.As(simcluster.Visitor, 0).UserPosts(ctx, "@carl", client.PageRequest{})).Items[0].ID
+		listed := func() (keys []store.Key) {
+			for _, f := range []store.Family{schema.FamilyReply, schema.FamilyUncounted, schema.FamilyLike} {
+				for _, e := range testenv.Must(rows.Scan(ctx, schema.Below(schema.Post(post), f, "", 10))) {
+					keys = append(keys, e.Key)
+				}
+			}
+			return keys
+		}
+		write := func(m store.Mutation) { s.Succeeds(rows.Write(ctx, store.Write{Mutations: []store.Mutation{m}})) }
+
+		// Fan-out meets them while the post's row is not there yet.
+		all, row := listed(), testenv.Must(rows.Get(ctx, schema.Post(post)))
+		write(store.Mutation{Key: schema.Post(post), Op: store.Remove})
+		for _, k := range all {
+			first, _ := testenv.Must(rows.Get(ctx, k)).First()
+			write(store.Mutation{Key: k, Op: store.Put, Value: first.Value})
+		}
+		s.Settle()
+		late := store.Mutation{Key: schema.Post(post), Op: store.Put, Value: row.Births[0].Value}
+		for _, f := range row.Fields {
+			late.Fields = append(late.Fields, store.FieldValue{ID: f.ID, Value: f.Value})
+		}
+		write(late)
+		s.Settle()
+		s.Equal("4 0", len(all), len(listed()))
+
+		for _, n := range s.Nodes {
+			s.Succeeds(n.Tasks().SweepNow(ctx, "relist_imported"))
+		}
+		s.Settle()
+		s.Counts(1, carl, post, social.PostCounts{Replies: 1})
+		s.Send(0, simcluster.TheOperator(), "POST", "/v1/bulk", file) // nothing was left of the like
+		s.Settle()
+		s.Equal(fmt.Sprint(all), listed())
+		var notifications simcluster.PostPage
+		if s.Expect(http.StatusOK, 2, carl, "GET", "/v1/notifications", nil, &notifications); len(notifications.Items) > 0 {
+			s.T.Errorf("carl is told of %+v", notifications.Items)
+		}
 	})
 }
 

@@ -186,9 +186,9 @@ func (r *Runner) duePartitions(t *Task) (due []store.Partition) {
 	now := r.cfg.Now()
 	for i := range r.cfg.Host.Partitions() {
 		p := store.Partition(i)
-		age := now.Sub(r.progress.sweptAt(t.Name, p))
-		isRecent := age >= 0 && age < t.Period // a time in the future is from a wrong clock
-		if !isRecent && r.cfg.Host.Leads(p) {
+		at := r.progress.sweptAt(t.Name, p)
+		isRecent := !at.After(now) && now.Sub(at) < t.Period // a time in the future is from a wrong clock
+		if isDone := t.sweepsOnce && at.Unix() > 0; !isRecent && !isDone && r.cfg.Host.Leads(p) {
 			due = append(due, p)
 		}
 	}

@@ -322,6 +322,22 @@ func TestASweepEndsOnANodeThatRestartsMoreOftenThanItTakes(t *testing.T) {
 	})
 }
 
+func TestASweepThatIsNeededOnceIsNotRepeatedAfterADayOrARestart(t *testing.T) {
+	onNode(t, func(n *node) {
+		var seen visits
+		n.fill(1)
+		sweep := tasks.SweepOnce("", isTies, func(_ context.Context, page []store.Entry) error {
+			seen.add(page...)
+			return nil
+		})
+		for range 2 {
+			n.start(sweep)
+			n.after(2*day, tasks.Scheduled)
+		}
+		seen.expect(n.T, below(servicetest.Partitions, 1))
+	})
+}
+
 func TestASweepRepeatsOnlyThePartitionThatFailsAndTakesUpThoseThatItsNodeComesToLead(t *testing.T) {
 	onNode(t, func(n *node) {
 		const rows, bad = 600, 2

@@ -47,6 +47,8 @@ type Task struct {
 	Wake func() (signals <-chan struct{}, stop func())
 	// BeforeJoining lets it run on a node that has not reached its cluster yet.
 	BeforeJoining bool
+
+	sweepsOnce bool // a partition that it has swept is never due again
 }
 
 // On returns a Task.Wake for one channel.
@@ -80,4 +82,11 @@ func Sweep(name string, families func(store.Family) bool, fix func(context.Conte
 		Delay: 10 * time.Minute, // a node that has just started is busy
 		Run:   func(ctx context.Context, p *Pass) error { return p.pages(ctx, families, fix) },
 	}
+}
+
+// SweepOnce is like Sweep, but visits each partition only until that has succeeded.
+func SweepOnce(name string, families func(store.Family) bool, fix func(context.Context, []store.Entry) error) Task {
+	task := Sweep(name, families, fix)
+	task.sweepsOnce, task.Delay = true, 5*time.Second // somebody may be waiting for the repair
+	return task
 }
