@@ -178,7 +178,15 @@ func (s *Service) isFormerName(ctx context.Context, user, name string) (bool, er
 // claim claims a name for a user, or fails with Conflict. An error that wraps store.ErrDurability
 // means that the claim was written to fewer copies than requested. key, if not empty, is the
 // Idempotency-Key of the sign-up.
+//
+// An address that other servers may have seen must not be lost to a claim from the other side of a split. So in a
+// community that has federated, only the side with a majority of the name's owners can claim it.
 func (s *Service) claim(ctx context.Context, name, user, key string) (store.Receipt, error) {
+	if s.hasFederated(ctx) {
+		if _, err := s.rows.GetMany(consistency.Majority(ctx), []store.Key{schema.Name(name)}); err != nil {
+			return store.Receipt{}, err
+		}
+	}
 	m := store.Mutation{Key: schema.Name(name), Op: store.Put, If: store.IfAbsent, Value: []byte(user)}
 	if key != "" {
 		m.Fields = []store.FieldValue{{ID: schema.FieldClaimKey, Value: schema.ClaimKey(user, key)}}

@@ -265,6 +265,33 @@ func TestANameIsNotTakenFromAnAccountThatMayBeOnAnUnreachableNode(t *testing.T) 
 	}
 }
 
+// minority is the side of a split that has no majority of any owners.
+type minority struct{ store.Rows }
+
+func (m minority) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
+	if r := store.RequestOf(ctx); r != nil && r.Consistency == store.Quorum {
+		return nil, store.ErrUnavailable
+	}
+	return m.Rows.GetMany(ctx, ks)
+}
+
+func TestAnAddressIsClaimedOnlyOnOneSideOfASplit(t *testing.T) {
+	t.Parallel()
+	for federated, want := range map[bool]error{false: nil, true: store.ErrUnavailable} {
+		s, err := users.New(users.Config{
+			Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: minority{servicetest.New(nil)}, HashCost: cheap,
+			HasFederated: func(context.Context) bool { return federated },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = s.Create(t.Context(), social.NewUser{Username: "ann", Password: "correct horse"})
+		if !errors.Is(err, want) {
+			t.Errorf("federated is %t: got %v, want %v", federated, err, want)
+		}
+	}
+}
+
 // barrier lets two sign-ups continue only when both have found a claim abandoned.
 type barrier struct {
 	store.Rows

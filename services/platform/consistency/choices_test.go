@@ -19,7 +19,7 @@ var choices = map[string]int{
 	"consistency.GetConfirmed":    16,
 	"consistency.Latest":          13,
 	"consistency.LatestOf":        2,
-	"consistency.Majority":        43,
+	"consistency.Majority":        44,
 	"consistency.WriteEverywhere": 12,
 	"store.All":                   3,
 	"store.Everyone":              2,
