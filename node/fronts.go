@@ -13,6 +13,7 @@ import (
 	"grapevine/node/httpapi"
 	"grapevine/services/accounts/access"
 	"grapevine/services/integrations/changes"
+	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 )
 
@@ -54,6 +55,9 @@ func (n *Node) newGateway(a accountParts) (*gateway.Gateway, error) {
 			Transport: n.deps.Transport, Homes: a.homes, Draining: n.draining.Load, CacheFull: n.store.CacheFull,
 			Now: n.deps.Now, AwaitResumed: n.store.AwaitResumed, PublicAddresses: hasPublicAddresses,
 			AccountOf: func(token string) string { return a.users.AccountOf(a.foreign.KnownToken(token)) },
+			CatchUp: func(ctx context.Context, account string) error {
+				return n.store.CatchUpAfterFailover(ctx, schema.User(account).Slot)
+			},
 			Abandon: func(ctx context.Context, account, key string, attempt []byte) {
 				txn.Once{Rows: n.store, User: account, Key: key}.AbandonAttempts(ctx, attempt)
 			},

@@ -131,7 +131,7 @@ func RequestOf(ctx context.Context) *Request {
 // Confirms reports whether the call's success may tell its client that something is stored. r may be nil.
 func (r *Request) Confirms() bool { return r != nil && (r.Writes || r.isPartOfWrite) }
 
-// Miss records that an owner did not answer a read with consistency Everyone.
+// Miss records that a read with consistency Everyone may have missed a write, because some nodes did not answer.
 func (r *Request) Miss() {
 	if r != nil {
 		r.missed.Store(true)

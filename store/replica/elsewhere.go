@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -11,6 +12,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
+	"grapevine/store/ring"
 )
 
 // OwnersHaveAll reports whether every earlier write of a slot's partition is on one of its owners, and all of them
@@ -35,6 +37,50 @@ func (rp *readPath) OwnersHaveAll(ctx context.Context, slot store.Slot) bool {
 	}
 	owned, err := rp.writesOn(ctx, owners, p, true)
 	return err == nil && owned.Covers(elsewhere)
+}
+
+// CatchUpAfterFailover fetches what the other reachable owners of a slot have, if this node is an owner and the usual
+// coordinator has failed. It does so once after each change of reachability, and returns store.ErrUnavailable until
+// that has succeeded.
+func (rp *readPath) CatchUpAfterFailover(ctx context.Context, slot store.Slot) error {
+	place, changes := rp.placement.Load(), rp.net.livenessChanges.Load()
+	if place == nil {
+		return nil
+	}
+	p := rp.partitionOf(slot)
+	if !rp.copies.serves(p) || rp.partitions[p].stoodIn.Load() == changes {
+		return nil
+	}
+	if owners := place.ring.Coordinators(p, place.ring.Zone(rp.cfg.Self)); !rp.net.alive(owners[0]) {
+		ctx, cancel := context.WithTimeout(ctx, readAttempt)
+		defer cancel()
+		for _, peer := range owners {
+			if peer == rp.cfg.Self || !rp.net.alive(peer) {
+				continue
+			}
+			answer, err := rp.antiEntropy.exchangeVectors(ctx, peer, []store.Partition{p})
+			if err == nil && !rp.partitions[p].missing(answer.vectors[0]).Empty() {
+				err = rp.antiEntropy.catchUpWith(ctx, peer, p, answer.vectors[0])
+			}
+			if err != nil && rp.net.alive(peer) {
+				return fmt.Errorf("%w: catch up with %s: %w", store.ErrUnavailable, peer, err)
+			}
+		}
+	}
+	rp.partitions[p].stoodIn.Store(changes)
+	return nil
+}
+
+// mayMissConfirmed reports whether so many members are unreachable that they can have all copies of a confirmed write,
+// as hint holders or previous owners.
+func (rp *readPath) mayMissConfirmed() bool {
+	missing := 0
+	return !rp.net.noMember(func(m ring.Member) bool {
+		if rp.net.isMissing(m) {
+			missing++
+		}
+		return missing > 1
+	})
 }
 
 // writesOn returns the writes of a partition that any of some nodes has.

@@ -2,11 +2,14 @@ package replica_test
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/store"
 )
 
 func TestTheOwnersHaveAllWritesOnlyOnceEveryMemberHasAnsweredAndNoHintIsLeft(t *testing.T) {
@@ -35,6 +38,10 @@ func TestTheOwnersHaveAllWritesOnlyOnceEveryMemberHasAnsweredAndNoHintIsLeft(t *
 		if time.Sleep(time.Hour); haveAll(owners[0]) {
 			t.Error("they have all while the hint holders are cut off")
 		}
+		everyone := &store.Request{Consistency: store.Everyone}
+		if c.value(store.WithRequest(ctx, everyone), owners[0], k); !everyone.Missed() {
+			t.Error("a read from all owners does not say that it may have missed a write")
+		}
 
 		c.net.Heal()
 		for deadline := time.Now().Add(time.Minute); !haveAll(owners[0]); time.Sleep(time.Millisecond) {
@@ -44,6 +51,32 @@ func TestTheOwnersHaveAllWritesOnlyOnceEveryMemberHasAnsweredAndNoHintIsLeft(t *
 		}
 		if !slices.ContainsFunc(owners, func(o p2p.NodeID) bool { return c.value(ctx, o, k) == "hinted" }) {
 			t.Error("they have all, but not the hinted write")
+		}
+	})
+}
+
+func TestAnOwnerThatStandsInSaysSoUntilItHasWhatTheOthersHave(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(c *cluster) {
+		ctx, k, long := context.Background(), key(1, "post"), strings.Repeat("x", 60_000)
+		ring := c.on(id(0)).Ring()
+		owners := ring.Coordinators(ring.PartitionOf(k.Slot), "")
+		home, next, other := owners[0], owners[1], owners[2]
+		slow := lan.Conditions()
+		slow.Bandwidth = 5_000
+		c.net.SetLink(home, next, slow)
+		c.net.SetLink(other, next, slow)
+		c.write(ctx, home, put(k, long))
+		c.crash(home)
+
+		time.Sleep(4 * time.Second)
+		if err := c.on(next).CatchUpAfterFailover(ctx, k.Slot); !errors.Is(err, store.ErrUnavailable) {
+			t.Errorf("while the write is on its way: %v", err)
+		}
+		c.net.ClearFaults()
+		c.eventually("it has caught up", func() error { return c.on(next).CatchUpAfterFailover(ctx, k.Slot) })
+		if c.value(ctx, next, k) != long {
+			t.Error("it lacks the write")
 		}
 	})
 }

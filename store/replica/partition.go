@@ -17,6 +17,7 @@ import (
 type partition struct {
 	assigned atomic.Uint64 // how often the ring has given it to this node since the start
 	tookOver atomic.Uint64 // network.livenessChanges at the last takeOver
+	stoodIn  atomic.Uint64 // the same, when CatchUpAfterFailover last succeeded
 	commits  atomic.Uint64 // that have changed this copy
 	// oldestRemoval is at most the oldest RemovedAt of its rows. It is 0 if none has one.
 	oldestRemoval atomic.Uint64

@@ -49,7 +49,7 @@ func (rp *readPath) fetchQuorum(ctx context.Context, p store.Partition, everyone
 	if needed > 0 && !everyone {
 		return store.ErrUnavailable
 	}
-	if everyone && heard < len(owners) {
+	if everyone && (heard < len(owners) || rp.mayMissConfirmed()) {
 		store.RequestOf(ctx).Miss()
 	}
 	return nil

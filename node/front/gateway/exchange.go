@@ -97,7 +97,10 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	if x.findAccount(); x.forward() || x.preferHome() {
 		return
 	}
-	x.recallSession()
+	if err := x.recallSession(); err != nil {
+		x.Fail(err)
+		return
+	}
 	x.front.Serve(x)
 }
 

@@ -52,6 +52,9 @@ type Cluster struct {
 	Homes     Homes
 	// AccountOf returns the account that a token was issued to, or "". It reads no rows.
 	AccountOf func(token string) string
+	// CatchUp fails while this node stands in for an account's failed home node, and may lack writes that another
+	// reachable owner has.
+	CatchUp func(ctx context.Context, account string) error
 	// Draining reports whether the node is about to stop, and so accepts no forwarded requests.
 	Draining func() bool
 	// CacheFull reports whether the node has more rows to cache than memory.

@@ -39,7 +39,8 @@ type cluster struct {
 	account        string
 	owners, others []p2p.NodeID
 
-	roomy bool // the caches have room
+	roomy bool  // the caches have room
+	lag   error // of Cluster.CatchUp
 
 	changing sync.Mutex // held to replace ring while nodes run
 	writes   atomic.Uint64
@@ -98,6 +99,7 @@ func (c *cluster) start(id p2p.NodeID) {
 		Now: time.Now, AwaitResumed: func(context.Context) {},
 		Transport: net.Transport(), Homes: homes, AccountOf: accountOf, Draining: m.draining.Load,
 		CacheFull: func() bool { return !c.roomy },
+		CatchUp:   func(context.Context, string) error { return c.lag },
 	}})
 	m.handler = m.Mount(m)
 	closed := m.AcceptForwarded(m.handler)
@@ -364,6 +366,20 @@ func TestANewHomeNodeReadsFromAllOwnersAtFirst(t *testing.T) {
 		c.expect(via, "GET /", home, "[] from all")
 		time.Sleep(routing.SettleTime)
 		c.expect(via, "GET /", home, "[]")
+	})
+}
+
+func TestANewHomeNodeServesNothingUntilItHasCaughtUp(t *testing.T) {
+	onCluster(t, nil, func(c *cluster) {
+		via, next := c.others[0], c.owners[1]
+		c.crash(c.owners[0])
+		c.lag = store.ErrUnavailable
+		time.Sleep(time.Minute)
+		if reply := c.ask(via, "GET /"); strings.HasPrefix(reply, string(next)) {
+			t.Errorf("it has served %q", reply)
+		}
+		c.lag = nil
+		c.expect(via, "GET /", next, "[]")
 	})
 }
 

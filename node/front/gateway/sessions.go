@@ -111,10 +111,11 @@ func (f *forwarder) callSession(ctx context.Context, home p2p.NodeID, request se
 
 // recallSession makes the request's reads reflect the recent writes of its account. A node that is
 // not the account's home fetches them from the home node. If some may be missing, the request reads
-// from all reachable owners. It also arranges for the request's own writes to be shared.
-func (x *Exchange) recallSession() {
+// from all reachable owners. It also arranges for the request's own writes to be shared. It fails
+// if the session was lost with its home node, and this node has not caught up since.
+func (x *Exchange) recallSession() error {
 	if x.account == "" || fault.ForgetSession.IsOn() {
-		return
+		return nil
 	}
 	f := x.gateway.forwarder
 	_, homes, whole := f.Homes.Of(x.account)
@@ -133,9 +134,13 @@ func (x *Exchange) recallSession() {
 	if slices.ContainsFunc(tokens, func(token string) bool { return token != "" }) {
 		resume(&x.store, append(tokens, x.store.Token())...) // a full session keeps the last token, which is the client's own
 	}
-	if (!whole || x.inbound != nil && x.inbound.request.Unsettled) && !x.policy.Stream && !fault.TrustNewHome.IsOn() {
+	if x.policy.Stream || fault.TrustNewHome.IsOn() {
+		return nil
+	}
+	if !whole || x.inbound != nil && x.inbound.request.Unsettled {
 		x.store.Consistency = store.Everyone
 	}
+	return f.CatchUp(x.Request.Context(), x.account)
 }
 
 // sharing is the state of the calls that add a request's writes to the sessions on other nodes.

@@ -66,8 +66,8 @@ func Latest[T any](ctx context.Context, read func(context.Context) (T, error)) (
 	return v, err
 }
 
-// FromAll runs a read on all owners, and fails with store.ErrUnavailable unless all have answered. It is for automatic deletions,
-// and works only on an owner.
+// FromAll runs a read on all owners, and fails with store.ErrUnavailable unless all have answered and at most one
+// other member is unreachable. It is for automatic deletions, and works only on an owner.
 func FromAll[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
 	ctx = Everyone(ctx)
 	found, err := read(ctx)
