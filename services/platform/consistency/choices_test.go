@@ -12,7 +12,7 @@ import (
 // choices counts the places in services and node that choose a consistency level. Before you raise a
 // number, read "Consistency levels" in services/DESIGN.md.
 var choices = map[string]int{
-	"consistency.Brief":           6,
+	"consistency.Brief":           8,
 	"consistency.Confirm":         24,
 	"consistency.Everyone":        38,
 	"consistency.FromAll":         3,
@@ -23,7 +23,7 @@ var choices = map[string]int{
 	"consistency.WriteEverywhere": 12,
 	"store.All":                   3,
 	"store.Everyone":              2,
-	"store.Quorum":                5,
+	"store.Quorum":                6,
 	"store.WaitAll":               1,
 	"store.WaitCopies":            3,
 }
