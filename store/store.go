@@ -285,4 +285,6 @@ var (
 	ErrUncertain   = errors.New("store: the coordinator was lost; the write may or may not have been stored")
 	ErrAbandoned   = fmt.Errorf("%w: the request was delayed until its sender gave up", ErrUncertain)
 	ErrDurability  = errors.New("store: written, but with fewer copies than requested")
+	// ErrOneCopy means that the write lacks even the second copy, which it needs whatever its Request asks for.
+	ErrOneCopy = fmt.Errorf("%w: no other node has it yet", ErrDurability)
 )

@@ -47,7 +47,7 @@ func (s *Service) Attempt(ctx context.Context, encoded []byte) error {
 		return errQueue
 	}
 	defer unlock()
-	ctx, abandon := context.WithCancel(store.WithRequest(ctx, &store.Request{Brief: true}))
+	ctx, abandon := context.WithCancel(store.WithSession(ctx, &store.Request{Brief: true}))
 	defer abandon()
 	c, err := s.open(ctx)
 	if err != nil {

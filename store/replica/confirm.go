@@ -157,7 +157,7 @@ func (lc *localCopies) isUnconfirmed(r readRequest) bool {
 
 // unwritten returns the error of a request that has written nothing, and has waited for earlier writes.
 func unwritten(err error) error {
-	if errors.Is(err, errOneCopy) {
+	if errors.Is(err, store.ErrOneCopy) {
 		return wire.ErrUnconfirmed
 	}
 	return err

@@ -23,6 +23,8 @@
 //	sync.go, snapshot.go    anti-entropy
 //	inherit.go              the progress of fan-out, which moves with a partition
 //	catchup.go              when a copy may serve reads
+//	durability.go           how many copies confirm a write, and the wait for them
+//	confirm.go              requests that rely on a write without a second copy
 //	hints.go, drop.go       copies that are kept for their owners
 //	stability.go            pruning the log of dots
 //	removals.go             how long the time of a removal is kept, and puts that come later than that

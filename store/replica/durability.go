@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -23,9 +22,6 @@ const (
 	// replyTime is the part of a caller's time that is left for the reply, so that the caller learns the outcome.
 	replyTime = 500 * time.Millisecond
 )
-
-// errOneCopy means that a write needs a second copy, whatever else its client asks for, and has not got it.
-var errOneCopy = fmt.Errorf("%w: no other node has it yet", store.ErrDurability)
 
 // goal says which copies a write waits for.
 type goal struct {
@@ -112,7 +108,7 @@ func (rep *replicator) judge(g goal, copies int, isOpen bool) error {
 	awaitsSecond := isOpen && !g.takesOne && copies < min(rep.wantedCopies(g), defaultCopies)
 	switch {
 	case copies < rep.minCopies(g) || awaitsSecond:
-		return errOneCopy
+		return store.ErrOneCopy
 	case copies < rep.leastCopies(g):
 		return store.ErrDurability
 	}
@@ -124,7 +120,7 @@ func (rep *replicator) judge(g goal, copies int, isOpen bool) error {
 func (rep *replicator) judgeReceipt(g goal, receipt store.Receipt, err error) error {
 	isFound := errors.Is(err, store.ErrExists)
 	switch {
-	case errors.Is(err, errOneCopy):
+	case errors.Is(err, store.ErrOneCopy):
 		return err
 	case errors.Is(err, store.ErrDurability), err == nil && !receipt.Dot.IsZero():
 		if g.durability == store.All {

@@ -20,7 +20,7 @@ const (
 	protoWrite     = "replica/write/6"  // a write for its coordinator -> receipt
 	protoWrites    = "replica/writes/4" // writes of any partitions -> which were applied
 	protoPush      = "replica/push"     // batch -> nothing, when durable
-	protoHold      = "replica/hold"     // batch -> nothing, when kept for unreachable owners
+	protoHold      = "replica/hold"     // batch -> nothing, when kept for the owners
 	protoStopped   = "replica/stopped"  // nonce -> nothing, when it is kept
 	protoStarted   = "replica/started"  // nonce -> whether it is the one that was kept
 	protoSync      = "replica/sync"     // digests
@@ -51,7 +51,7 @@ func (ap *applier) handlePush(ctx context.Context, from p2p.NodeID, message []by
 	return ap.takeBatch(ctx, from, message, false)
 }
 
-// handleHold stores a batch for owners that its coordinator cannot reach.
+// handleHold stores a batch for owners that are slow, or that its coordinator cannot reach.
 func (ap *applier) handleHold(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 	if ap.copies.hintBytes()+int64(len(message)) > maxHints {
 		return nil, wire.ToRemote(store.ErrNoSpace)
@@ -84,7 +84,7 @@ func (ap *applier) takeBatch(ctx context.Context, from p2p.NodeID, message []byt
 }
 
 // lagsIn reports whether this node owns a partition in the batch but has not caught up
-// with it. The copy then does not count.
+// with it. It then serves nothing from the copy.
 func (ap *applier) lagsIn(b *batch) bool {
 	for i := range b.deltas {
 		if ap.copies.Lags(b.deltas[i].partition) {
@@ -96,7 +96,7 @@ func (ap *applier) lagsIn(b *batch) bool {
 
 // The kinds of acknowledgements.
 const (
-	ackCopy    = 0 // a copy that counts
+	ackCopy    = 0 // the copy of an owner that is caught up
 	ackLagging = 1 // the copy of an owner that has not caught up
 )
 

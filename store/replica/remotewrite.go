@@ -32,7 +32,7 @@ type writeReply struct {
 	Exists    bool            `cbor:"5,keyasint"` // store.ErrExists
 	Flushed   bool            `cbor:"6,keyasint,omitempty"`
 	ExpiredAt int64           `cbor:"7,keyasint,omitempty"` // the coordinator's time, if the lease had ended
-	OneCopy   bool            `cbor:"8,keyasint,omitempty"` // errOneCopy
+	OneCopy   bool            `cbor:"8,keyasint,omitempty"` // store.ErrOneCopy
 }
 
 func (wp *writePath) handleWrite(
@@ -63,7 +63,7 @@ func (wp *writePath) handleWrite(
 	reply = writeReply{
 		Partition: p, Dot: causal.AppendDot(nil, receipt.Dot), Copies: receipt.Copies, Flushed: receipt.Flushed,
 		TooFew: errors.Is(err, store.ErrDurability), Exists: errors.Is(err, store.ErrExists),
-		OneCopy: errors.Is(err, errOneCopy),
+		OneCopy: errors.Is(err, store.ErrOneCopy),
 	}
 	if reply.TooFew || reply.Exists {
 		err = nil
@@ -119,7 +119,7 @@ func (wp *writePath) sendWrite(
 	receipt := store.Receipt{Partition: reply.Partition, Dot: dot, Copies: reply.Copies, Flushed: reply.Flushed}
 	switch {
 	case reply.OneCopy:
-		return receipt, errOneCopy
+		return receipt, store.ErrOneCopy
 	case reply.TooFew:
 		return receipt, store.ErrDurability
 	case reply.Exists:

@@ -236,7 +236,7 @@ func (wp *writePath) acknowledge(
 		receipt, err = wp.replicator.waitCopies(ctx, receipt, local.delivery, g)
 	}
 	if receipt.Copies > 1 && wp.replicator.confirmEarlier(ctx, p, earlier, b, g) != nil {
-		receipt.Copies, err = 1, errOneCopy
+		receipt.Copies, err = 1, store.ErrOneCopy
 	}
 	return receipt, err
 }

@@ -170,7 +170,7 @@ func (wp *writePath) writeManyHere(ctx context.Context, ws []store.Write, urgent
 			err = wp.replicator.confirmRows(ctx, local.partition, basis{mutations: local.write.Mutations}, g)
 		}
 		if err != nil {
-			return nil, errOneCopy // not one that would let the sender try another owner
+			return nil, store.ErrOneCopy // not one that would let the sender try another owner
 		}
 	}
 	return applied, nil

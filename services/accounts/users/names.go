@@ -176,7 +176,7 @@ func (s *Service) isFormerName(ctx context.Context, user, name string) (bool, er
 }
 
 // claim claims a name for a user, or fails with Conflict. An error that wraps store.ErrDurability
-// means that the claim was written to fewer copies than requested. key, if not empty, is the
+// means that the claim is confirmed, but has fewer copies than requested. key, if not empty, is the
 // Idempotency-Key of the sign-up.
 //
 // An address that other servers may have seen must not be lost to a claim from the other side of a split. So in a
@@ -194,7 +194,14 @@ func (s *Service) claim(ctx context.Context, name, user, key string) (store.Rece
 	claimed, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{m}})
 	if errors.Is(err, store.ErrExists) {
 		m.If = store.Always
-		return s.takeOver(ctx, name, m)
+		claimed, err = s.takeOver(ctx, name, m)
+	}
+	if errors.Is(err, store.ErrOneCopy) {
+		// Otherwise a retry would find the name taken. The release needs no more copies than the claim has.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+		defer cancel()
+		released := s.release(store.WithSession(ctx, &store.Request{Durability: 1}), name, claimed.Dot)
+		return store.Receipt{}, errors.Join(fmt.Errorf("%w: no second node has the claim", store.ErrUnavailable), released)
 	}
 	return claimed, err
 }

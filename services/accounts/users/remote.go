@@ -103,7 +103,8 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 		w.Wait = store.WaitAll // signatures are checked with cached keys
 	}
 	_, err = s.rows.Write(ctx, w)
-	if err != nil && !errors.Is(err, store.ErrExists) && !errors.Is(err, store.ErrDurability) { // another request may have created it
+	isConfirmed := err == nil || errors.Is(err, store.ErrDurability) && !errors.Is(err, store.ErrOneCopy)
+	if !isConfirmed && !errors.Is(err, store.ErrExists) { // another request may have created it
 		return u, a, fmt.Errorf("write user %s: %w", u.ID, err)
 	}
 	if oldAddress != address {
