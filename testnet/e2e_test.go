@@ -162,9 +162,9 @@ func TestTheTestnetConvergesThroughACrashAndAPartition(t *testing.T) {
 	c.mustRun("load", dataFile(t, "edges.txt", "1 2\n2 3\n3 1\n")) // written while node 2 is down
 	c.mustRun("restart", "2")
 	c.mustRun("check")
-	c.mustRun("partition", "1|2,3")
+	c.mustRun("partition", "1,2|3,4")
 	c.mustRun("load", dataFile(t, "posts.ndjson", strangers)) // written on both sides
-	if got := c.mustRun("status"); !strings.Contains(got, "[2 3]") {
+	if got := c.mustRun("status"); !strings.Contains(got, "[3 4]") {
 		t.Error("status does not show the cut")
 	}
 	c.mustRun("heal")

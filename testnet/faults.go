@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -79,7 +80,16 @@ func partition(ctx context.Context, o *options) error {
 	if err := c.Partition(ctx, cut); err != nil {
 		return err
 	}
-	fmt.Fprintf(o.stdout, "cut: %s\n", groups)
+	sides := make([]string, len(cut))
+	for i, group := range cut {
+		sides[i] = strings.ReplaceAll(strings.Trim(fmt.Sprint(group), "[]"), " ", ",")
+	}
+	fmt.Fprintf(o.stdout, "cut: %s\n", strings.Join(sides, "|"))
+	for _, group := range cut {
+		if len(group) == 1 && len(s.Nodes) > 2 {
+			fmt.Fprintf(o.stdout, "node %d is alone: it serves reads, and refuses writes, which need two disks\n", group[0])
+		}
+	}
 	return nil
 }
 

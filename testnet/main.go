@@ -1,9 +1,9 @@
 // Command testnet runs a Grapevine cluster of real node processes on loopback, with
 // sample data in it. Its verbs load, break, check and measure the cluster:
 //
-//	go run ./testnet                    three nodes with sample data, until Ctrl-C
+//	go run ./testnet                    four nodes with sample data, until Ctrl-C
 //	go run ./testnet load DIR           more data into the running testnet
-//	go run ./testnet kill 2             and restart 2, partition '1,2|3', heal, status
+//	go run ./testnet kill 2             and restart 2, partition '1,2|3,4', heal, status
 //	go run ./testnet check              wait for convergence and verify all answers
 //	go run ./testnet bench              measure it, or compare builds and sizes of clusters
 //	go run ./testnet traffic            count messages between nodes in a simulation

@@ -31,7 +31,7 @@ var verbs = []verb{
 	{name: "load", args: "DIR…", least: 1, most: -1, about: "load edges.txt or posts.ndjson from DIR; continues after an interruption", flags: loadFlags, run: loadMore},
 	{name: "kill", args: "NODE…", least: 1, most: -1, about: "crash nodes; NODE is 1, 2, … or the end of an id", run: kill},
 	{name: "restart", args: "NODE…", least: 1, most: -1, about: "restart killed nodes with their data", run: restart},
-	{name: "partition", args: "'A,B|C'", least: 1, most: 1, about: "split the network between groups of nodes", run: partition},
+	{name: "partition", args: "'A,B|C,D'", least: 1, most: 1, about: "split the network into groups", run: partition},
 	{name: "heal", about: "reconnect all nodes", run: heal},
 	{name: "status", about: "show the nodes", run: status},
 	{name: "check", about: "wait until all copies match, then compare all answers with what was loaded", flags: checkFlags, run: runCheck},
@@ -106,7 +106,7 @@ func (o *options) common(f *flag.FlagSet) {
 }
 
 func upFlags(f *flag.FlagSet, o *options) {
-	f.IntVar(&o.nodes, "n", 3, "number of nodes")
+	f.IntVar(&o.nodes, "n", 4, "number of nodes; with four, both halves of a split accept writes")
 	f.BoolVar(&o.keep, "keep", false, "keep the temporary run directory")
 	f.Var(&o.loads, "load", "load a dataset from `DIR` too; may be repeated")
 	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one")

@@ -235,13 +235,16 @@ func TestAPartitionCutsBothWaysOutlivesARestartAndHeals(t *testing.T) {
 func TestEachNodeMustBeInExactlyOneGroup(t *testing.T) {
 	t.Parallel()
 	s := State{Nodes: []Node{{Index: 1, ID: "xa"}, {Index: 2, ID: "xb"}, {Index: 3, ID: "yb"}}}
-	for _, bad := range []string{"", "1,2,3", "1|2", "1,2|2,3", "1|2|4", "1|b,3", "1||2,3"} {
+	for _, bad := range []string{"", "1,2,3", "1,2|2,3", "1|2|4", "1|b,3", "1||2,3"} {
 		if groups, err := s.ParseGroups(bad); err == nil {
 			t.Errorf("%q was read as %v", bad, groups)
 		}
 	}
 	if _, err := s.ParseGroups(s.ExampleSplit()); err != nil {
 		t.Errorf("its own example: %v", err)
+	}
+	if groups, err := s.ParseGroups("2|1"); err != nil || fmt.Sprint(groups) != "[[2 3] [1]]" {
+		t.Errorf("with a node that is not named: %v, %v", groups, err)
 	}
 	groups, err := s.ParseGroups("xa|xb|3")
 	if err != nil || fmt.Sprint(groups) != "[[1] [2] [3]]" {

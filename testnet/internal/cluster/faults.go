@@ -11,7 +11,7 @@ import (
 	"grapevine/node/client"
 )
 
-// ParseGroups reads groups of node names such as A,B|C.
+// ParseGroups reads groups of node names such as A,B|C,D. Each node that is not named joins the smallest group.
 func (s State) ParseGroups(text string) ([][]int, error) {
 	var groups [][]int
 	seen := map[int]bool{}
@@ -30,14 +30,20 @@ func (s State) ParseGroups(text string) ([][]int, error) {
 		}
 		groups = append(groups, group)
 	}
-	if len(groups) < 2 || len(seen) != len(s.Nodes) {
-		return nil, fmt.Errorf("cluster: %q must put each of %d nodes into one of at least two groups, such as %s",
-			text, len(s.Nodes), s.ExampleSplit())
+	if len(groups) < 2 {
+		return nil, fmt.Errorf("cluster: %q must have at least two groups, such as %s", text, s.ExampleSplit())
+	}
+	for _, n := range s.Nodes {
+		if !seen[n.Index] {
+			smallest := slices.MinFunc(groups, func(a, b []int) int { return len(a) - len(b) })
+			i := slices.IndexFunc(groups, func(g []int) bool { return g[0] == smallest[0] })
+			groups[i] = append(smallest, n.Index)
+		}
 	}
 	return groups, nil
 }
 
-// ExampleSplit returns groups that cut a minority of the nodes off, as in 1,2|3.
+// ExampleSplit returns groups that cut half of the nodes off, as in 1,2|3,4.
 func (s State) ExampleSplit() string {
 	var names []string
 	for _, n := range s.Nodes {
