@@ -83,6 +83,7 @@ var followedElsewhere = map[finding.Code]string{
 	finding.ProxyChangesRequests:  "TestDoctorNamesWhatKeepsOtherServersOut",
 	finding.AddressTranslated:     "TestANodeBehindANATUsesTheAddressThatItsPeersSeeOrSaysWhatToSet",
 	finding.OwnersUnreachable:     "TestANodeThatReachesNoOwnerSaysSoUntilTheNetworkIsFixed",
+	finding.WritesRefused:         "TestANodeThatIsAloneSaysSoAndWritesAgainAsAdvised",
 	finding.NodeTooOld:            "TestAnUpgradedClusterRefusesAnOldNodeUntilItIsUpgraded",
 	finding.FoundedByMistake:      "TestANodeWithAccountsInAClusterOfItsOwnJoinsAsAdvised",
 	finding.DiskSlow:              "TestSlowSyncsEndOnceNothingElseUsesTheDisk",

@@ -127,6 +127,11 @@ func membershipProblems() []problem {
 		{"with only two nodes", 2, down(1), startAgain},
 		{"reaches only half", 4, down(2, 3), startAgain},
 		{"it is probably cut off itself", 5, func(s *simulatedSite) { s.Split() }, fixNetwork},
+		{"it is probably cut off itself", 3, down(1, 2), func(s *simulatedSite, a advice) {
+			a.run("config set")
+			s.SignUp(0, "zoe")
+			startAgain(s, a)
+		}},
 		{"node-c cannot reach each other", 5, func(s *simulatedSite) { s.Net.Cut("node-b", "node-c") }, fixNetwork},
 		{"a round trip between", 3, func(s *simulatedSite) {
 			s.Net.SetLink("node-b", "node-c", simnet.Conditions{MinDelay: 300 * time.Millisecond, MaxDelay: 300 * time.Millisecond})

@@ -143,7 +143,9 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 				Description: "The ETag of an earlier response. If nothing has changed, the response is 304 with no body."},
 			"Consistency": {Name: "consistency", In: "query", Description: "How many replicas to read from.",
 				Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"one", "quorum"}, Default: "one"}},
-			"Durability": {Name: "durability", In: "query", Description: "The number of durable copies required for a write to succeed. Defaults to two, or one if only one owner is reachable.",
+			"Durability": {Name: "durability", In: "query",
+				Description: "The number of durable copies required for a write to succeed. Defaults to two. " +
+					"One suffices, if there is no other, in a cluster of one or two nodes, or with --min-copies 1.",
 				Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"1", "2", "3", "all"}}},
 		},
 		Headers: map[string]*huma.Header{

@@ -8,6 +8,7 @@ const (
 	CatchingUp             Code = "catching_up"
 	OwnersUnreachable      Code = "owners_unreachable"
 	Alone                  Code = "alone"
+	WritesRefused          Code = "writes_refused"
 	EdgeHoldsData          Code = "edge_holds_data"
 	FoundedByMistake       Code = "founded_by_mistake"
 	AddressTranslated      Code = "address_translated"
@@ -49,6 +50,10 @@ func nodeKinds() []Kind {
 		Code: Alone, Severity: degraded, Check: CheckStatus,
 		Advice: "all others have left or were forgotten: start more nodes with --join and this one's address; to " +
 			"run it alone, start it without --join",
+	}, {
+		Code: WritesRefused, Severity: degraded, Check: CheckStatus,
+		Advice: "it accepts writes again once it reaches a second storage node. To accept them on one disk meanwhile, " +
+			"run `grapevine config set --min-copies 1 --secret-file FILE` on it, and unset that afterwards",
 	}, {
 		Code: EdgeHoldsData, Severity: degraded, Check: CheckStatus,
 		Advice: "remove it with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, and start " +

@@ -51,6 +51,10 @@ func (s Reports) silent() []finding.Finding {
 	}
 	f = f.Causing(s.consequences(silent)...)
 	f.Do += s.movedAdvice(silent)
+	if i := slices.IndexFunc(asked.Health.Problems, isRefusal); i >= 0 {
+		f = f.Causing(RefusesWrites)
+		f.Do += ". " + strings.Replace(asked.Health.Problems[i].Do, "it", "It", 1)
+	}
 	return []finding.Finding{f}
 }
 
@@ -147,11 +151,19 @@ func downPrefix(short string) string { return "node " + short + " is down: " }
 // explained reports whether a node's complaint about another is covered by a finding: the other
 // does not respond to the queried node either, or the link between them is broken.
 func (s Reports) explained(by View, p apitypes.HealthProblem) bool {
+	if isRefusal(p) {
+		return by.Member.Self && InRing(by.Member) // it is cut off
+	}
 	unserved := strings.HasPrefix(p.What, unservedPrefix)
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
 		return (unserved || strings.HasPrefix(p.What, downPrefix(short(v)))) && (s.isSilent(v) || s.cannotReach(by, v))
 	})
 }
+
+// RefusesWrites is the text of the health problem that a node reports while it is alone.
+const RefusesWrites = "it refuses writes, because it reaches no second storage node to hold their copies"
+
+func isRefusal(p apitypes.HealthProblem) bool { return p.Code == string(finding.WritesRefused) }
 
 // BlocksLeave is the reason passed to Down when a node that is down prevents another from leaving
 // the ring.

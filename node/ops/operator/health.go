@@ -2,6 +2,7 @@ package operator
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"grapevine/node/ops/finding"
 	"grapevine/node/ops/health"
 	"grapevine/p2p"
+	"grapevine/store"
 	"grapevine/store/replica"
 	"grapevine/store/ring"
 )
@@ -214,7 +216,9 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 	for _, a := range down {
 		add(a.problem())
 	}
-	if unserved > 0 {
+	if errors.Is(s.cfg.Store.CheckWritable(context.Background()), store.ErrAlone) {
+		add(finding.WritesRefused.Found(health.RefusesWrites).OfNode())
+	} else if unserved > 0 {
 		add(finding.OwnersUnreachable.Found("%s", health.Unserved(unserved)).OfNode())
 	}
 	if s.alone() && !s.unjoined() {

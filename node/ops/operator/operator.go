@@ -133,6 +133,7 @@ type replicas interface {
 	RingView() *ring.View
 	Ring() *ring.Ring
 	Active() bool
+	CheckWritable(ctx context.Context) error
 	Status() []replica.PartitionStatus
 	Totals() replica.Totals
 	Lags(p store.Partition) bool
