@@ -220,6 +220,7 @@ func (ae *antiEntropy) round(peer p2p.NodeID) error {
 	if err != nil {
 		return err
 	}
+	ae.net.membership.Notice(peer, reply.Ring) // the views may have become equal without an exchange
 	if reply.Ring != place.ring.Digest() {
 		// With different views the shared partitions differ, so the views are merged
 		// first.

@@ -184,6 +184,15 @@ func TestForgottenNodeRejoinsInANewEpoch(t *testing.T) {
 	})
 }
 
+func TestADigestThatArrivedLateDoesNotCountOnceTheViewsAreFoundEqual(t *testing.T) {
+	withPair(t, false, func(t *testing.T, _ *simnet.Network, founder, other *fakeNode) {
+		other.Notice(founder.id, other.Ring().Digest()+1)
+		if other.Notice(founder.id, other.Ring().Digest()) || other.Diverged() {
+			t.Error("the views still count as different")
+		}
+	})
+}
+
 func TestDrainingNodeRedirectsOnlyWhileAllMembersAreReachable(t *testing.T) {
 	withPair(t, false, func(t *testing.T, net *simnet.Network, founder, other *fakeNode) {
 		before := founder.Redirects()

@@ -169,6 +169,8 @@ func (mg *Manager) Notice(peer p2p.NodeID, digest uint64) bool {
 	differs := mg.node.Ring().Digest() != digest && mg.node.Alive(peer)
 	if differs {
 		mg.diverged.add(peer)
+	} else {
+		mg.diverged.remove(peer)
 	}
 	return differs
 }
@@ -177,7 +179,7 @@ func (mg *Manager) Notice(peer p2p.NodeID, digest uint64) bool {
 func (mg *Manager) Diverged() bool { return mg.diverged.anyAlive(mg.node.Alive) }
 
 // peerSet has the members that are known to have had a different ring view, until views
-// are exchanged with them.
+// are exchanged with them or found equal.
 type peerSet struct {
 	mu    sync.Mutex
 	peers map[p2p.NodeID]bool
