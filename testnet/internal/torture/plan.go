@@ -12,20 +12,22 @@ import (
 
 // What a step does to the cluster.
 const (
-	Kill     = "kill"      // kill -9, and a start later
-	KillAll  = "kill all"  // of all nodes at once
-	Pause    = "pause"     // SIGSTOP, and SIGCONT later
-	Cut      = "partition" // of the nodes into two groups
-	OneWay   = "one-way"   // nodes that receive but cannot send
-	Lossy    = "lossy"     // packets lost and delayed on all links, or one node's
-	FullDisk = "full disk" // no space left, and space again
-	Rollback = "rollback"  // the data directory restored from an older copy
-	Replace  = "replace"   // a disk lost permanently: forget the node, start an empty one
-	Forget   = "forget"    // a dead node is forgotten, and then returns
-	Join     = "join"      // a new node
-	Leave    = "leave"     // a node leaves the cluster
-	Reweigh  = "reweigh"   // a node restarts with another weight
-	Copies   = "copies"    // the number of copies changes
+	Kill        = "kill"        // kill -9, and a start later
+	KillAll     = "kill all"    // of all nodes at once
+	Unconfirmed = "unconfirmed" // kill -9 of a node that holds unconfirmed writes, which are then repeated and undone
+	Pause       = "pause"       // SIGSTOP, and SIGCONT later
+	Cut         = "partition"   // of the nodes into two groups
+	OneWay      = "one-way"     // nodes that receive but cannot send
+	Lossy       = "lossy"       // packets lost and delayed on all links, or one node's
+	Slow        = "slow"        // one node's uplink has a low rate, and a large file is uploaded through it
+	FullDisk    = "full disk"   // no space left, and space again
+	Rollback    = "rollback"    // the data directory restored from an older copy
+	Replace     = "replace"     // a disk lost permanently: forget the node, start an empty one
+	Forget      = "forget"      // a dead node is forgotten, and then returns
+	Join        = "join"        // a new node
+	Leave       = "leave"       // a node leaves the cluster
+	Reweigh     = "reweigh"     // a node restarts with another weight
+	Copies      = "copies"      // the number of copies changes
 
 	start  = "start"
 	resume = "resume"
@@ -37,7 +39,8 @@ const (
 
 // Kinds are the faults that a plan may contain.
 var Kinds = []string{
-	Kill, KillAll, Pause, Cut, OneWay, Lossy, FullDisk, Rollback, Replace, Forget, Join, Leave, Reweigh, Copies,
+	Kill, KillAll, Unconfirmed, Pause, Cut, OneWay, Lossy, Slow, FullDisk,
+	Rollback, Replace, Forget, Join, Leave, Reweigh, Copies,
 }
 
 // labOnly are the faults that need each node to have its own network or disk.
@@ -48,7 +51,7 @@ type Step struct {
 	At    time.Duration // on a clock that stands still while the cluster settles
 	Do    string
 	Nodes []int               // affected nodes, by index
-	To    int                 // the new weight or number of copies
+	To    int                 // the new weight, number of copies, or rate in Mbit/s
 	Links map[[2]int]lab.Link // state of the links from now on, for network faults
 }
 
@@ -59,6 +62,9 @@ func (s Step) String() string {
 	}
 	if s.Do == Reweigh || s.Do == Copies {
 		out += fmt.Sprint(" to ", s.To)
+	}
+	if s.Do == Slow {
+		out += fmt.Sprintf(" (%d Mbit/s)", s.To)
 	}
 	if s.Do == Lossy {
 		for _, l := range s.Links {
@@ -172,6 +178,11 @@ func (p *planner) healthy() []int {
 // quiet reports whether there is no fault at all.
 func (p *planner) quiet() bool { return !p.net && len(p.healthy()) == len(p.nodes) }
 
+// allAnswer reports whether every node that runs can be told of its links.
+func (p *planner) allAnswer() bool {
+	return !slices.ContainsFunc(p.nodes, func(n int) bool { return p.state[n] == Pause || p.state[n] == Leave })
+}
+
 // spare reports whether another node can fail while about half continue to run, so that
 // there is load during the fault.
 func (p *planner) spare() bool { return len(p.healthy()) > len(p.nodes)/2 }
@@ -181,7 +192,7 @@ const rare = 2
 
 // weights are the relative frequencies of the kinds that can begin.
 var weights = map[string]int{
-	Kill: 10, KillAll: 1, Pause: 5, Cut: 6, OneWay: 4, Lossy: 4, FullDisk: 3,
+	Kill: 10, KillAll: 1, Unconfirmed: 2, Pause: 5, Cut: 6, OneWay: 4, Lossy: 4, Slow: 6, FullDisk: 3,
 	Rollback: 2, Replace: 2, Forget: 2, Join: 3, Leave: 3, Reweigh: 3, Copies: 3,
 }
 
@@ -222,11 +233,13 @@ func (p *planner) can(kind string) bool {
 		return p.spare()
 	case Pause:
 		return p.spare() && (p.Lab || !p.net)
+	case Slow:
+		return !p.net && len(p.healthy()) > 0 && (p.Lab || p.allAnswer())
 	case Cut, OneWay, Lossy:
 		return !p.net && len(p.nodes) > 1 && (p.Lab || p.quiet())
 	case FullDisk:
 		return p.spare() && slices.Contains(p.healthy(), smallDisk)
-	case KillAll:
+	case KillAll, Unconfirmed:
 		return p.quiet()
 	case Join: // a node that reaches no member is not ready, and the schedule would wait for it
 		return !p.net && len(p.healthy()) > 0 && len(p.nodes) < p.Nodes+more
@@ -260,7 +273,7 @@ const smallDisk = 2
 // begin emits the steps of one fault and schedules its end.
 func (p *planner) begin(kind string) {
 	switch kind {
-	case Kill:
+	case Kill, Unconfirmed:
 		p.down(kind, p.one(p.healthy()), start, time.Second, 20*time.Second)
 	case KillAll:
 		p.down(kind, slices.Clone(p.nodes), start, time.Second, 5*time.Second)
@@ -270,6 +283,8 @@ func (p *planner) begin(kind string) {
 		p.down(kind, []int{smallDisk}, space, 5*time.Second, 20*time.Second)
 	case Cut, OneWay, Lossy:
 		p.network(kind)
+	case Slow:
+		p.slow(p.one(p.healthy())[0])
 	case Rollback:
 		p.rollback()
 	case Replace, Forget:
@@ -347,6 +362,22 @@ func (p *planner) network(kind string) {
 	p.net = true
 	p.emit(kind, side, links)
 	p.end(heal, nil, 3*time.Second, 30*time.Second)
+}
+
+// mbit is 1 Mbit/s, in bytes per second.
+const mbit = 1_000_000 / 8
+
+// slow limits a node's uplink to 2, 4 or 8 Mbit/s, and schedules the end of that.
+func (p *planner) slow(node int) {
+	s := Step{At: p.now, Do: Slow, Nodes: []int{node}, To: 2 << p.rng.IntN(3), Links: map[[2]int]lab.Link{}}
+	for _, peer := range p.nodes {
+		if peer != node {
+			s.Links[[2]int{node, peer}] = lab.Link{Rate: s.To * mbit}
+		}
+	}
+	p.net = true
+	p.steps = append(p.steps, s)
+	p.end(heal, nil, 10*time.Second, 30*time.Second)
 }
 
 // side draws at least one of the nodes, but not all.

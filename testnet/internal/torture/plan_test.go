@@ -31,10 +31,10 @@ func TestScheduleContainsEveryKindNotExcluded(t *testing.T) {
 		}
 		return n
 	}
-	n := count(plan(1, true))
+	n := count(slices.Concat(plan(1, true), plan(2, true), plan(3, true))) // in one, the small disk may leave early
 	for _, kind := range Kinds {
 		if n[kind] == 0 {
-			t.Errorf("no %s in 20 minutes: %v", kind, n)
+			t.Errorf("no %s in an hour: %v", kind, n)
 		}
 	}
 	if n := count(plan(1, true, Leave)); n[Leave] > 0 || n[Kill] == 0 {
@@ -96,7 +96,7 @@ func (w *world) take(s Step) {
 			w.want(w.wrong[n] != "" && w.wrong[n] != Leave, s, "ends what has not begun")
 			delete(w.wrong, n)
 		}
-	case Cut, OneWay, Lossy:
+	case Cut, OneWay, Lossy, Slow:
 		w.want(!w.net && len(s.Links) > 0, s, "a second fault of the network, or none")
 		w.net = true
 	case heal:
@@ -127,6 +127,8 @@ func (w *world) down(s Step) {
 		w.wrong[n] = s.Do
 	}
 	switch s.Do {
+	case Unconfirmed:
+		w.want(len(w.wrong) == 1 && !w.net, s, "while its peers cannot be paused or reached")
 	case Rollback, Replace, Forget:
 		w.lost++
 		w.want(w.lost == 1, s, "a second disk is lost")

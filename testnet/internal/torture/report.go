@@ -27,6 +27,7 @@ type Report struct {
 	Faults  []people.Fault // in answers and in sessions
 	Ended   []string       // unexpected exits of nodes
 	Jobs    int            // that were accepted
+	Files   int            // large ones that were confirmed
 	Excused int            // acknowledged actions whose loss the guarantee permits
 }
 
@@ -121,7 +122,9 @@ func (r *Report) Print(w io.Writer) error {
 	line("writes acknowledged", "%d (%s)", r.Acknowledged, copies(r.Copies))
 	if v := r.Verdict; v != nil {
 		line("  of these excused", "%d, whose disks were all lost, as their copy count allows; %d items are affected", r.Excused, v.ExcusedLost)
-		line("lost", "%d of %d posts, %d follows and %d jobs", r.count(people.Lost), v.Posts, v.Follows, r.Jobs)
+		line("lost", "%d of %d posts, %d follows, %d jobs and %d large files",
+			r.count(people.Lost), v.Posts, v.Follows, r.Jobs, r.Files)
+		line("without a reason", "%d confirmed with one copy, %d refused", r.count(oneCopy), r.count(refused))
 		line("resurrected", "%d", r.count(people.Resurrected))
 		line("stale session reads", "%d; stuck %d", r.count(people.Backwards), r.count(people.Stuck))
 		line("other wrong answers", "%d divided, %d strange, %d late; %d answers compared", r.count(people.Diverged), r.count(people.Unexpected), r.count(people.Late), v.Answers)

@@ -42,6 +42,8 @@ type rig struct {
 	cluster *cluster.Cluster
 	lab     *lab.Lab // nil where nodes are on loopback
 	load    *crowd
+	files   *fileLoad
+	witness *witness
 
 	mu         sync.Mutex
 	expected   map[int]bool   // nodes whose process may end
@@ -50,11 +52,16 @@ type rig struct {
 	injected   map[string]int
 	network    string       // the fault of the network in force
 	blank      map[int]bool // nodes whose disk was wiped, so that they know no other node
+
+	// For the witness:
+	members        int  // the fewest nodes that the ring may have; 0 before noteSettled
+	hasRingChanged bool // or a node's data, since noteSettled
+	arePeersPaused bool // by crashUnconfirmed
 }
 
 func newRig(c *cluster.Cluster, l *lab.Lab, to *crowd) *rig {
 	return &rig{
-		cluster: c, lab: l, load: to,
+		cluster: c, lab: l, load: to, files: &fileLoad{crowd: to}, witness: newWitness(),
 		expected: map[int]bool{}, nodeFaults: map[int]string{}, injected: map[string]int{}, blank: map[int]bool{},
 	}
 }
@@ -79,24 +86,21 @@ func (r *rig) expect(index int, end bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.expected[index] = end
+	r.witness.set(restarting(index), end)
 }
 
 // mark records the current fault of nodes; "" means that it has ended.
 func (r *rig) mark(what string, nodes []int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, n := range nodes {
-		if r.nodeFaults[n] = what; what == "" {
-			delete(r.nodeFaults, n)
+	r.update(func() {
+		for _, n := range nodes {
+			if r.nodeFaults[n] = what; what == "" {
+				delete(r.nodeFaults, n)
+			}
 		}
-	}
+	})
 }
 
-func (r *rig) net(fault string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.network = fault
-}
+func (r *rig) net(fault string) { r.update(func() { r.network = fault }) }
 
 // do applies one step.
 func (r *rig) do(ctx context.Context, s Step) error {
@@ -105,10 +109,14 @@ func (r *rig) do(ctx context.Context, s Step) error {
 		r.injected[s.Do]++
 		r.mu.Unlock()
 	}
+	r.noteStep(s.Do)
 	switch s.Do {
 	case Cut, OneWay, Lossy:
 		r.net(s.Do)
 		return r.links(ctx, s)
+	case Slow:
+		r.net(s.Do)
+		return r.slow(ctx, s)
 	case heal:
 		r.net("")
 		return r.links(ctx, s)
@@ -144,6 +152,8 @@ func (r *rig) one(ctx context.Context, do string, index int) error {
 	switch do {
 	case Kill, KillAll:
 		return r.kill(index)
+	case Unconfirmed:
+		return r.crashUnconfirmed(ctx, index)
 	case start:
 		if err := r.reachable(ctx, index); err != nil {
 			return err
@@ -193,12 +203,13 @@ func (r *rig) stop(index int) error {
 }
 
 func (r *rig) start(ctx context.Context, index int) error {
+	r.witness.set(restarting(index), true) // also one that is new
 	n, err := r.cluster.Restart(ctx, index)
 	if err != nil {
 		return err
 	}
 	r.expect(index, false)
-	r.load.nodes.Set(index, client.New(n.URL()))
+	r.load.nodes.Set(index, r.witness.client(index, n.URL()))
 	return nil
 }
 
@@ -341,15 +352,16 @@ func (r *rig) groups(side []int) [][]int {
 
 // ends maps the faults of nodes to the steps that end them.
 var ends = map[string]string{
-	Kill: start, KillAll: start, Pause: resume, FullDisk: space, Rollback: start, Replace: start, Forget: start,
+	Kill: start, KillAll: start, Unconfirmed: start, Pause: resume, FullDisk: space,
+	Rollback: start, Replace: start, Forget: start,
 }
 
 // healAll ends all faults of nodes and of the network, and waits for nodes that are leaving.
 func (r *rig) healAll(ctx context.Context) error {
 	r.mu.Lock()
-	wrong := r.nodeFaults
-	r.nodeFaults = map[int]string{}
+	wrong := maps.Clone(r.nodeFaults)
 	r.mu.Unlock()
+	defer r.update(func() { clear(r.nodeFaults) })
 	var paused, leaving, others []int
 	for _, n := range slices.Sorted(maps.Keys(wrong)) {
 		switch wrong[n] {

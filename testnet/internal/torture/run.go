@@ -13,6 +13,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -159,6 +160,7 @@ func (r *run) all(ctx context.Context, script func(context.Context) error) error
 	r.load.Journal.Begin(r.begun)
 	var wait sync.WaitGroup
 	defer wait.Wait()
+	defer r.rig.files.uploads.Wait()
 	defer cancel()
 	wait.Go(func() { r.load.run(ctx, clients) })
 	if r.jobLoad != nil {
@@ -176,6 +178,10 @@ func (r *run) steps(ctx context.Context) error {
 		return err
 	}
 	defer stop()
+	if err := r.rig.files.open(ctx); err != nil {
+		return fmt.Errorf("torture: %w", err)
+	}
+	r.rig.noteSettled()
 	plan := Plan(PlanConfig{Seed: r.Seed, Nodes: r.Nodes, For: r.For, Lab: r.Lab, Without: r.Without})
 	for i, s := range plan {
 		late := time.Since(r.begun) > r.For
@@ -189,6 +195,7 @@ func (r *run) steps(ctx context.Context) error {
 			if err := r.settle(ctx, false); err != nil || !r.report.OK() {
 				return err
 			}
+			r.rig.noteSettled()
 			continue
 		}
 		r.say("%v", s)
@@ -219,6 +226,7 @@ func (r *run) settle(ctx context.Context, last bool) error {
 	mended := time.Now()
 	r.load.pause.Lock()
 	defer r.load.pause.Unlock()
+	r.rig.files.uploads.Wait()
 	visible := time.After(readerLag)
 	if err := r.rig.converge(ctx); err != nil {
 		return err
@@ -242,7 +250,8 @@ func (r *run) judge(ctx context.Context, last bool) error {
 		return fmt.Errorf("torture: %w", err)
 	}
 	r.report.Verdict, r.report.Excused = v, x.Excused
-	r.report.Faults = append(r.load.Faults(), v.Faults...)
+	r.report.Faults = slices.Concat(r.load.Faults(), v.Faults, r.rig.witness.Faults(), r.rig.files.finish(ctx))
+	r.report.Files = r.rig.files.added
 	if r.jobLoad != nil {
 		r.report.Faults, r.report.Jobs = append(r.report.Faults, r.jobLoad.finish(ctx)...), r.jobLoad.added
 	}

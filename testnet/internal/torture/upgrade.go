@@ -178,6 +178,7 @@ func (u *upgrade) finish(ctx context.Context) error {
 		}
 	}
 	u.say("the upgrade is finalized")
+	u.rig.noteSettled() // until now, the earlier build may have confirmed a write with one copy
 	if err := u.mix(ctx, u.Nodes, true); err != nil {
 		return err
 	}

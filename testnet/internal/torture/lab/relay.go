@@ -22,11 +22,17 @@ type Link struct {
 	Loss   float64       // share of packets lost, 0 to 1
 	Delay  time.Duration // of each packet
 	Jitter time.Duration // maximum random extra delay of each packet
+	// Rate is in bytes per second, and 0 means unlimited. The packets of all links from one node that have a rate
+	// wait in one queue, as for its uplink.
+	Rate int
 }
 
 // maxDelayed is the maximum number of packets in flight on delayed links. Further packets
 // are dropped, as by a router whose queue is full.
 const maxDelayed = 4096
+
+// maxQueue is the longest that a packet waits for a link with a rate, as in a home router with a large buffer.
+const maxQueue = 2 * time.Second
 
 // Traffic counts packets since the start.
 type Traffic struct{ Passed, Lost uint64 }
@@ -42,13 +48,14 @@ type relay struct {
 	mu      sync.RWMutex
 	devices map[netip.Addr]device
 	links   map[[2]netip.Addr]Link
+	free    map[netip.Addr]time.Time // when the queue of each node's uplink is empty
 
 	delayed      atomic.Int64
 	passed, lost atomic.Uint64
 }
 
 func newRelay() *relay {
-	return &relay{devices: map[netip.Addr]device{}, links: map[[2]netip.Addr]Link{}}
+	return &relay{devices: map[netip.Addr]device{}, free: map[netip.Addr]time.Time{}}
 }
 
 func (r *relay) attach(addr netip.Addr, d device) {
@@ -88,19 +95,37 @@ func (r *relay) pass(packet []byte) {
 	out, known := r.devices[to]
 	link := r.links[[2]netip.Addr{from, to}]
 	r.mu.RUnlock()
+	queued, fits := r.enqueue(from, len(packet), link.Rate)
 	switch {
-	case !known || link.Cut || rand.Float64() < link.Loss || r.delayed.Load() > maxDelayed:
+	case !known || !fits || link.Cut || rand.Float64() < link.Loss || r.delayed.Load() > maxDelayed:
 		r.lost.Add(1)
-	case link.Delay+link.Jitter > 0:
+	case queued+link.Delay+link.Jitter > 0:
 		kept := append([]byte(nil), packet...)
 		r.delayed.Add(1)
-		time.AfterFunc(link.Delay+rand.N(link.Jitter+1), func() {
+		time.AfterFunc(queued+link.Delay+rand.N(link.Jitter+1), func() {
 			r.delayed.Add(-1)
 			r.deliver(out, kept)
 		})
 	default:
 		r.deliver(out, packet)
 	}
+}
+
+// enqueue returns how long a packet takes to pass its sender's uplink, or false if the queue is full.
+func (r *relay) enqueue(from netip.Addr, size, rate int) (time.Duration, bool) {
+	if rate == 0 {
+		return 0, true
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := time.Now()
+	wait := max(r.free[from].Sub(now), 0)
+	if wait > maxQueue {
+		return 0, false
+	}
+	wait += time.Duration(size) * time.Second / time.Duration(rate)
+	r.free[from] = now.Add(wait)
+	return wait, true
 }
 
 func (r *relay) deliver(out device, packet []byte) {

@@ -73,6 +73,22 @@ func TestLossyLinkDropsConfiguredShare(t *testing.T) {
 	}
 }
 
+func TestPacketsQueueForARateUntilTheQueueIsFull(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l, sinks := pair(map[[2]int]Link{{1, 2}: {Rate: 200}}) // ten packets a second
+		for range 100 {
+			l.relay.pass(packet(1, 2))
+		}
+		for _, want := range []int{10, 20, 21, 21} {
+			time.Sleep(time.Second)
+			if synctest.Wait(); len(sinks[2].got) != want {
+				t.Errorf("%d packets have arrived, want %d", len(sinks[2].got), want)
+			}
+		}
+	})
+}
+
 func TestASlowLinkDelaysPacketsAndKeepsTheirContent(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -1,0 +1,71 @@
+package torture
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"grapevine/node/ops/loadgen"
+	"grapevine/testnet/internal/people"
+)
+
+// storeTime is how long a node gets to store writes before it is killed. It is too short for the node to notice that
+// its peers are paused, after which it would refuse them.
+const storeTime = 300 * time.Millisecond
+
+// crashUnconfirmed makes a node store writes that it cannot confirm, and kills it. Their authors then repeat them on
+// the other nodes, and most undo them. What the node holds when it returns must change none of that.
+func (r *rig) crashUnconfirmed(ctx context.Context, index int) error {
+	r.load.pause.Lock() // a person makes one request at a time
+	defer r.load.pause.Unlock()
+	victim, others := loadgen.Connect(requestTimeout), loadgen.Connect(requestTimeout)
+	var peers []int
+	for _, n := range r.load.nodes.All() {
+		if n.Index == index {
+			victim.Set(n.Index, n.Client)
+		} else {
+			others.Set(n.Index, n.Client)
+			peers = append(peers, n.Index)
+		}
+	}
+	r.update(func() { r.arePeersPaused = true })
+	defer r.update(func() { r.arePeersPaused = false })
+	var acting sync.WaitGroup
+	defer acting.Wait()
+	err := r.each(ctx, peers, func(int) string { return Pause })
+	all, nonce := r.load.Everybody(), time.Now().UnixMilli()
+	for i, p := range all {
+		if i%2 == 0 {
+			text := fmt.Sprintf("unconfirmed post %d of %s", nonce, p.Name)
+			acting.Go(func() { r.load.postTwice(ctx, victim, others, p, text, i%4 == 0) })
+		} else {
+			acting.Go(func() { r.load.followAndUndo(ctx, victim, others, p, all[i-1].ID) })
+		}
+	}
+	err = errors.Join(err, loadgen.Pause(ctx, storeTime), r.kill(index))
+	return errors.Join(err, r.each(ctx, peers, func(int) string { return resume }))
+}
+
+// postTwice sends a post to the first nodes and then, unless they confirm it, with the same key to the second.
+func (l *crowd) postTwice(ctx context.Context, first, second *loadgen.Nodes, p *people.Person, text string, undo bool) {
+	before := slices.Clone(p.Posts)
+	for _, via := range []*loadgen.Nodes{first, second} {
+		if l.Post(ctx, via, p, text); !slices.Equal(p.Posts, before) {
+			if undo {
+				l.Delete(ctx, second, p, p.Posts[len(p.Posts)-1])
+			}
+			return
+		}
+	}
+}
+
+// followAndUndo follows or unfollows on the first nodes, repeats that on the second, and undoes it there.
+func (l *crowd) followAndUndo(ctx context.Context, first, second *loadgen.Nodes, p *people.Person, other string) {
+	follow := !p.Follows[other]
+	l.Follow(ctx, first, p, other, follow)
+	l.Follow(ctx, second, p, other, follow)
+	l.Follow(ctx, second, p, other, !follow)
+}
