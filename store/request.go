@@ -20,6 +20,9 @@ const (
 	One      Consistency = iota // the healthiest caught-up owner
 	Quorum                      // a majority of owners, merged
 	Everyone                    // all reachable owners, merged: also finds a write that is not acknowledged yet
+	// Strong makes reads and writes linearizable: each needs a majority of the owners, and fails with ErrUnavailable
+	// without one. A write that was made but lost its majority fails with ErrUncertain.
+	Strong
 )
 
 // Default and All are special values of Request.Durability.
@@ -176,6 +179,9 @@ func (r *Request) AllowsSubscriptions() bool { return r != nil && r.Brief && r.C
 // AllowsStale reports whether the request may be served cached values that expire by age. r may be
 // nil.
 func (r *Request) AllowsStale() bool { return r == nil || r.Consistency == One }
+
+// IsStrong reports whether the consistency is Strong. r may be nil.
+func (r *Request) IsStrong() bool { return r != nil && r.Consistency == Strong }
 
 // Began returns the value of now from its first call. now is a reading of the store's clock.
 func (r *Request) Began(now uint64) uint64 {

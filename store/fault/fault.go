@@ -58,6 +58,7 @@ const (
 
 	// In services/integrations/objects.
 	LeaveFormerContent Name = "leave-former-content" // the former content of an object is not removed
+	SkipMajority       Name = "skip-majority"        // objects are read and written without a majority of their owners
 
 	// In services/feeds/timeline.
 	KeepViews     Name = "keep-views"      // a view is used although the node may have missed posts

@@ -23,6 +23,7 @@ type partition struct {
 	oldestRemoval atomic.Uint64
 
 	lastDigest lastDigest
+	ballot     ballot
 
 	mu sync.Mutex
 	// vector has the dots that are applied and durable here. Only the applier modifies

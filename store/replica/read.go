@@ -55,6 +55,9 @@ func (rp *readPath) awaitDemand(ctx context.Context, p store.Partition, d wire.D
 // readHere serves a read from this node's rows once its requirements are met. It checks again after
 // the read, since the ring may have changed and the copy been dropped while it waited.
 func (rp *readPath) readHere(ctx context.Context, p store.Partition, d wire.Demand, read func() error) error {
+	if d.Strong {
+		return rp.readStrong(ctx, p, func() error { return rp.readHere(ctx, p, wire.Demand{Needs: d.Needs}, read) })
+	}
 	if err := rp.awaitDemand(ctx, p, d); err != nil {
 		return err
 	}

@@ -33,6 +33,7 @@ type writeReply struct {
 	Flushed   bool            `cbor:"6,keyasint,omitempty"`
 	ExpiredAt int64           `cbor:"7,keyasint,omitempty"` // the coordinator's time, if the lease had ended
 	OneCopy   bool            `cbor:"8,keyasint,omitempty"` // store.ErrOneCopy
+	Uncertain bool            `cbor:"9,keyasint,omitempty"` // store.ErrUncertain
 }
 
 func (wp *writePath) handleWrite(
@@ -59,6 +60,9 @@ func (wp *writePath) handleWrite(
 	receipt, err := wp.writeHere(ctx, p, request.Write, checks, size, request.Demand, g, until)
 	if errors.Is(err, errExpired) {
 		return writeReply{ExpiredAt: wp.cfg.Now().UnixMicro()}, nil
+	}
+	if errors.Is(err, store.ErrUncertain) {
+		return writeReply{Uncertain: true}, nil
 	}
 	reply = writeReply{
 		Partition: p, Dot: causal.AppendDot(nil, receipt.Dot), Copies: receipt.Copies, Flushed: receipt.Flushed,
@@ -111,6 +115,9 @@ func (wp *writePath) sendWrite(
 	}
 	if reply.ExpiredAt != 0 {
 		return store.Receipt{}, errExpired
+	}
+	if reply.Uncertain {
+		return store.Receipt{}, store.ErrUncertain
 	}
 	dot, _, err := causal.ConsumeDot(reply.Dot)
 	if err != nil {

@@ -37,6 +37,8 @@ type vecsRequest struct {
 	Vectors    [][]byte          `cbor:"2,keyasint"` // the caller's
 	// Prepared asks for vecsReply.Unprepared.
 	Prepared bool `cbor:"3,keyasint,omitempty"`
+	// Vote asks for the peer's vote as the coordinator of the only partition.
+	Vote bool `cbor:"4,keyasint,omitempty"`
 }
 
 type vecsReply struct {
@@ -46,6 +48,8 @@ type vecsReply struct {
 	Full       []store.Partition `cbor:"4,keyasint,omitempty"` // stored and once complete, but behind for lack of disk space
 	// Unprepared means that the peer is a future owner of one of the partitions, and not ready to be an owner.
 	Unprepared bool `cbor:"5,keyasint,omitempty"`
+	// LastRival is the result of ballot.vote, or 0 from a build that does not vote.
+	LastRival time.Duration `cbor:"6,keyasint,omitempty"`
 }
 
 // answer is a peer's state of some partitions.
@@ -145,6 +149,9 @@ func (ae *antiEntropy) handleVecs(_ context.Context, peer p2p.NodeID, request ve
 			return vecsReply{}, err
 		}
 		p := ae.partitions[id]
+		if request.Vote { // before the vector, which must have all that earlier coordinators have confirmed
+			reply.LastRival = p.ballot.vote(peer, time.Since(ae.started))
+		}
 		wasComplete, mine := p.record().complete, p.snapshot()
 		if ae.stores(id) && !mine.Covers(theirs) {
 			behind.partitions = append(behind.partitions, id)

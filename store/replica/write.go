@@ -43,7 +43,7 @@ func (wp *writePath) Write(ctx context.Context, w store.Write) (store.Receipt, e
 		return store.Receipt{}, err
 	}
 	t, slot := transact.Of(ctx), w.Mutations[0].Key.Slot
-	w.Serial = w.Serial || t.Serial(slot)
+	w.Serial = w.Serial || t.Serial(slot) || store.RequestOf(ctx).IsStrong()
 	return t.Commit(slot, func(checks []transact.Check) (store.Receipt, error) {
 		return wp.write(ctx, p, w, checks, size)
 	})
@@ -86,7 +86,7 @@ func (wp *writePath) write(
 		}.run(ctx)
 	}
 	// A hint holder does not have the rows to validate a transaction.
-	if errors.Is(err, errNoOwnerReachable) && len(checks) == 0 && wp.takesHints(p) {
+	if errors.Is(err, errNoOwnerReachable) && len(checks) == 0 && !d.Strong && wp.takesHints(p) {
 		receipt, err = withLease(ctx, func(until time.Time, _ time.Duration) (store.Receipt, error) {
 			return wp.asHint(ctx, p, w, size, d, g, until)
 		})
@@ -183,6 +183,9 @@ func (wp *writePath) writeHere(
 	}
 	if err := wp.replicator.refuseIfAlone(g); err != nil {
 		return store.Receipt{}, err
+	}
+	if d.Strong {
+		return wp.writeStrong(ctx, p, w, checks, size, d, g, until)
 	}
 	// A row that this node has not received cannot be updated, and conditions on it would
 	// be evaluated wrongly, so wait as a read would.

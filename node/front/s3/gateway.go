@@ -63,10 +63,19 @@ func New(cfg Config) *Gateway {
 		Immutable:    true, // bucket and object names outlive their requests, in row keys
 		ErrorHandler: g.failed,
 	})
-	g.app.Use(recover.New(), rejectTruncatedBodies, g.keepPrivate, g.serveNoActivities, middlewares.DrainRequestBody())
+	g.app.Use(sayWhenToRetry, recover.New(), rejectTruncatedBodies, g.keepPrivate, g.serveNoActivities)
+	g.app.Use(middlewares.DrainRequestBody())
 	g.app.Use(middlewares.RequestIDs(), middlewares.SetDefaultValues(g.root, Region, false))
 	g.app.Use(g.noteUse, controllers.WrapMiddleware(decodePath, nil, nil), g.router())
 	return g
+}
+
+func sayWhenToRetry(ctx fiber.Ctx) error {
+	err := ctx.Next()
+	if ctx.Response().StatusCode() == fiber.StatusServiceUnavailable {
+		ctx.Set(fiber.HeaderRetryAfter, "1")
+	}
+	return err
 }
 
 func (g *Gateway) noteUse(ctx fiber.Ctx) error {

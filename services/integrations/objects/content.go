@@ -37,6 +37,7 @@ func (condition Condition) check(key string, row crdt.Row) error {
 // that are derived from the content. checksum, if not nil, is called once r is exhausted. Errors
 // from r are returned unchanged, and content beyond limit bytes fails with files.ErrTooLarge.
 func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r io.Reader, limit int64, checksum func() social.Checksum, condition Condition) (social.Object, error) {
+	ctx = strong(ctx)
 	if err := checkKey(o.Key); err != nil {
 		return o, err
 	}
@@ -64,6 +65,7 @@ func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r i
 // source's checksum, unless o has one. It returns ErrNoObject if the source has been replaced or
 // deleted.
 func (s *Service) Copy(ctx context.Context, from social.Object, b social.Bucket, o social.Object, condition Condition) (social.Object, error) {
+	ctx = strong(ctx)
 	if err := checkKey(o.Key); err != nil {
 		return o, err
 	}
@@ -93,17 +95,24 @@ func checkKey(key string) error {
 func (s *Service) commit(ctx context.Context, b social.Bucket, o social.Object, f files.File, condition Condition, rest []store.Mutation) (social.Object, error) {
 	o.File, o.Size, o.Modified = f.ID, f.Size, s.cfg.Now().UTC()
 	put := store.Mutation{Key: schema.Object(b.Owner, b.Name, o.Key), Op: store.Put, Value: schema.EncodeObject(o), Fields: schema.ObjectFields(o)}
-	return o, s.replace(ctx, put, f.ID, func(row crdt.Row) error { return condition.check(o.Key, row) }, rest)
+	rest = append(rest, files.KeepWhileIn(f.ID, put.Key))
+	return o, s.replace(ctx, b, put, f.ID, func(row crdt.Row) error { return condition.check(o.Key, row) }, rest)
 }
 
 // replace writes a row that refers to a file, together with the file's remaining mutations in rest,
 // and removes the files that the row referred to before.
-func (s *Service) replace(ctx context.Context, put store.Mutation, file string, condition func(crdt.Row) error, rest []store.Mutation) error {
+func (s *Service) replace(
+	ctx context.Context, b social.Bucket, put store.Mutation, file string, condition func(crdt.Row) error,
+	rest []store.Mutation,
+) error {
 	var refused error
 	err := transact.RunSerial(ctx, put.Key.Slot, func(tx context.Context) error {
-		rows, err := s.cfg.Rows.GetMany(tx, []store.Key{put.Key})
+		rows, err := s.cfg.Rows.GetMany(tx, []store.Key{put.Key, schema.Bucket(b.Owner, b.Name)})
 		if err != nil {
 			return fmt.Errorf("read %s: %w", put.Key, err)
+		}
+		if refused = s.checkOpen(tx, b, rows[1]); refused != nil {
+			return refused
 		}
 		if refused = condition(rows[0]); refused != nil {
 			return refused
@@ -146,7 +155,7 @@ func (s *Service) discard(ctx context.Context, file string) {
 
 // row returns a row, the zero Row if there is none.
 func (s *Service) row(ctx context.Context, k store.Key) (crdt.Row, error) {
-	row, err := s.rows.Get(ctx, k)
+	row, err := s.cfg.Rows.Get(ctx, k)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return row, fmt.Errorf("read %s: %w", k, err)
 	}
@@ -175,6 +184,7 @@ func (s *Service) current(ctx context.Context, b social.Bucket, key string) (*so
 
 // Get returns an object's metadata, or ErrNoObject.
 func (s *Service) Get(ctx context.Context, b social.Bucket, key string) (social.Object, error) {
+	ctx = strong(ctx)
 	o, err := s.current(ctx, b, key)
 	if err != nil {
 		return social.Object{}, err
@@ -197,6 +207,7 @@ func (s *Service) Open(ctx context.Context, o social.Object) (*files.Reader, err
 
 // SetObject changes one of the fields of an object's row.
 func (s *Service) SetObject(ctx context.Context, b social.Bucket, key string, field store.FieldValue) error {
+	ctx = strong(ctx)
 	_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{schema.Set(schema.Object(b.Owner, b.Name, key), field)}})
 	if errors.Is(err, store.ErrNotFound) {
 		return ErrNoObject
@@ -218,8 +229,10 @@ type Deletion struct {
 	Refused error
 }
 
-// Delete deletes objects. A missing object is not an error.
+// Delete deletes objects. A missing object is not an error, and is removed too: a put that has failed may still
+// surface.
 func (s *Service) Delete(ctx context.Context, b social.Bucket, all ...*Deletion) error {
+	ctx = strong(ctx)
 	all = slices.DeleteFunc(slices.Clone(all), func(d *Deletion) bool { return len(d.Key) > social.MaxObjectKey })
 	for some := range slices.Chunk(all, deletedAtOnce) {
 		err := txn.RunSerial(ctx, b.Owner, func(tx context.Context) error { return s.delete(tx, b, some) })
@@ -241,7 +254,7 @@ func (s *Service) delete(ctx context.Context, b social.Bucket, all []*Deletion) 
 	}
 	var ms []store.Mutation
 	for i, d := range all {
-		if d.Refused = d.May.check(d.Key, rows[i]); d.Refused != nil || !rows[i].Exists() || changes(ms, keys[i]) {
+		if d.Refused = d.May.check(d.Key, rows[i]); d.Refused != nil || changes(ms, keys[i]) {
 			continue
 		}
 		former, err := fileRemovals(keys[i], rows[i])

@@ -6,14 +6,12 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
-	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
@@ -167,18 +165,9 @@ func (s *Service) Authenticate(ctx context.Context, accessKey string) (user, sec
 		return "", "", social.Errorf(social.NotFound, "there is no access key %.40q", accessKey)
 	}
 	user = accessKey[:idLength]
-	k, err := s.key(ctx, user, accessKey[idLength:])
+	k, err := s.key(strong(ctx), user, accessKey[idLength:])
 	if err != nil {
 		return "", "", err
 	}
 	return user, k.SecretKey, nil
-}
-
-// exists reports whether a row exists, according to a quorum.
-func (s *Service) exists(ctx context.Context, k store.Key) (bool, error) {
-	row, err := s.rows.Get(ctx, k)
-	if errors.Is(err, store.ErrNotFound) {
-		return false, nil
-	}
-	return crdt.Row.Exists(row), err
 }

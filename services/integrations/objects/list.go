@@ -41,6 +41,7 @@ const (
 
 // List returns a page.
 func (s *Service) List(ctx context.Context, b social.Bucket, cut Query) (Listing, error) {
+	ctx = strong(ctx)
 	var page Listing
 	after := cut.After
 	if common, ok := cut.Common(after); ok && common == after {
@@ -53,8 +54,8 @@ func (s *Service) List(ctx context.Context, b social.Bucket, cut Query) (Listing
 		after = ""
 	}
 	last, rows := "", firstRows
-	for scan := s.rows.Scan; ; scan = s.cfg.Rows.Scan { // the first scan has already fetched any new writes
-		entries, err := scan(ctx, schema.Objects(b.Owner, b.Name, cut.Prefix, after, rows))
+	for {
+		entries, err := s.cfg.Rows.Scan(ctx, schema.Objects(b.Owner, b.Name, cut.Prefix, after, rows))
 		if err != nil {
 			return page, fmt.Errorf("read bucket %s: %w", b.Name, err)
 		}

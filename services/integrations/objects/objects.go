@@ -7,10 +7,10 @@ import (
 	"context"
 	"time"
 
-	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/secrets"
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 // Directory finds users.
@@ -31,9 +31,11 @@ type Config struct {
 }
 
 // Service stores objects. It is safe for concurrent use.
+//
+// Buckets and objects are strongly consistent, as S3's clients assume. Without a majority of their owners, a method
+// fails with store.ErrUnavailable and has changed nothing.
 type Service struct {
-	cfg  Config
-	rows consistency.Reader // S3 clients expect to see each other's writes at once, on any node
+	cfg Config
 }
 
 // New returns the service.
@@ -41,5 +43,22 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &Service{cfg, consistency.LatestOf(cfg.Rows)}
+	return &Service{cfg}
+}
+
+// strong returns the context of a method's reads and writes. Its lease keeps a write that is delayed on its way to
+// the coordinator from being made after the method has failed.
+func strong(ctx context.Context) context.Context {
+	asked := store.RequestOf(ctx)
+	if asked.IsStrong() || fault.SkipMajority.IsOn() {
+		return ctx
+	}
+	request := &store.Request{Consistency: store.Strong, ID: asked.Name()}
+	if asked != nil {
+		request.Durability = asked.Durability
+	}
+	if store.LeaseOf(ctx) == nil {
+		ctx = store.WithLease(ctx, func(context.Context, time.Duration) (time.Time, error) { return time.Time{}, nil })
+	}
+	return store.WithRequest(ctx, request)
 }

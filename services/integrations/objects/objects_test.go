@@ -247,3 +247,26 @@ func TestPagesAddUpToTheFullListing(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEarlierClaimWithoutABucketDoesNotTakeTheName(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	ada, bob := w.signUp("ada"), w.signUp("bob")
+	w.rows.Concurrently(schema.BucketName("photos"), []byte(ada.User))
+	w.now = w.now.Add(time.Second)
+	w.rows.Concurrently(schema.BucketName("photos"), []byte(bob.User))
+	w.rows.Concurrently(schema.Bucket(bob.User, "photos"), nil)
+	if b, err := w.objects.Bucket(t.Context(), "photos"); err != nil || b.Owner != bob.User {
+		t.Errorf("the name leads to %+v, %v, want the account with the bucket", b, err)
+	}
+}
+
+func TestAPutIntoADeletedBucketFails(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	b := w.bucket(w.signUp("ada"), "photos")
+	w.must(w.objects.DeleteBucket(t.Context(), b))
+	if err := w.put(b, "k", nil); !errors.Is(err, objects.ErrNoBucket) {
+		t.Errorf("the put returns %v", err)
+	}
+}

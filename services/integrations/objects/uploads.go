@@ -35,6 +35,7 @@ var (
 
 // Begin starts a multipart upload of o, and returns its id.
 func (s *Service) Begin(ctx context.Context, b social.Bucket, o social.Object) (string, error) {
+	ctx = strong(ctx)
 	if err := checkKey(o.Key); err != nil {
 		return "", err
 	}
@@ -52,6 +53,7 @@ func (s *Service) Begin(ctx context.Context, b social.Bucket, o social.Object) (
 
 // Upload returns an upload of an object, or ErrNoUpload.
 func (s *Service) Upload(ctx context.Context, b social.Bucket, key, id string) (social.Upload, error) {
+	ctx = strong(ctx)
 	if _, ok := social.SlotOf(id); !ok {
 		return social.Upload{}, ErrNoUpload
 	}
@@ -72,10 +74,11 @@ func (s *Service) Upload(ctx context.Context, b social.Bucket, key, id string) (
 // Uploads lists the uploads of a bucket that are neither complete nor aborted, at most 10,000,
 // by key and then in the order in which they began.
 func (s *Service) Uploads(ctx context.Context, b social.Bucket) ([]social.Upload, error) {
+	ctx = strong(ctx)
 	var all []social.Upload
 	in := schema.Below(schema.Bucket(b.Owner, b.Name), schema.FamilyUpload, "", partsAtOnce)
 	for len(all) < maxUploads {
-		entries, err := s.rows.Scan(ctx, in)
+		entries, err := s.cfg.Rows.Scan(ctx, in)
 		if err != nil {
 			return nil, fmt.Errorf("read uploads of %s: %w", b.Name, err)
 		}
@@ -97,17 +100,19 @@ func (s *Service) Uploads(ctx context.Context, b social.Bucket) ([]social.Upload
 
 // PutPart stores a part of an upload, replacing any part with the same number. See Put.
 func (s *Service) PutPart(ctx context.Context, b social.Bucket, u social.Upload, number int, r io.Reader, limit int64, checksum func() social.Checksum) (social.Part, error) {
+	ctx = strong(ctx)
 	f, rest, err := s.cfg.Files.CreateFor(ctx, b.Owner, r, limit)
 	if err != nil {
 		return social.Part{}, err
 	}
 	p := social.Part{Number: number, File: f.ID, Size: f.Size, ETag: hex.EncodeToString(f.MD5), Modified: s.cfg.Now().UTC(), Checksum: checksum()}
 	put := store.Mutation{Key: schema.UploadPart(b.Owner, b.Name, u.ID, number), Op: store.Put, Value: schema.EncodePart(p)}
-	return p, s.replace(ctx, put, f.ID, func(crdt.Row) error { return nil }, rest)
+	return p, s.replace(ctx, b, put, f.ID, func(crdt.Row) error { return nil }, rest)
 }
 
 // Parts lists the parts of an upload with numbers above after.
 func (s *Service) Parts(ctx context.Context, b social.Bucket, u social.Upload, after, limit int) ([]social.Part, error) {
+	ctx = strong(ctx)
 	var all []social.Part
 	in := schema.Below(schema.Upload(b.Owner, b.Name, u.ID), schema.FamilyUploadPart, "", 0)
 	if after > 0 {
@@ -115,7 +120,7 @@ func (s *Service) Parts(ctx context.Context, b social.Bucket, u social.Upload, a
 	}
 	for len(all) < limit {
 		in.Limit = min(partsAtOnce, limit-len(all))
-		entries, err := s.rows.Scan(ctx, in)
+		entries, err := s.cfg.Rows.Scan(ctx, in)
 		if err != nil {
 			return nil, fmt.Errorf("read parts of upload %s: %w", u.ID, err)
 		}
@@ -143,6 +148,7 @@ func (s *Service) Parts(ctx context.Context, b social.Bucket, u social.Upload, a
 // parts, with the algorithm requested when the upload began. Repeating the call returns the object,
 // as long as it exists.
 func (s *Service) Complete(ctx context.Context, b social.Bucket, key, id string, named []social.Part, sum func(kind string, parts []social.Part) (social.Checksum, error), condition Condition) (social.Object, error) {
+	ctx = strong(ctx)
 	etag, err := multipartETag(named)
 	if err != nil {
 		return social.Object{}, err
@@ -151,6 +157,8 @@ func (s *Service) Complete(ctx context.Context, b social.Bucket, key, id string,
 	if errors.Is(err, ErrNoUpload) {
 		if o, again := s.Get(ctx, b, key); again == nil && o.ETag == etag {
 			return o, nil
+		} else if again != nil && !errors.Is(again, ErrNoObject) {
+			return o, again
 		}
 	}
 	if err != nil {
@@ -224,6 +232,7 @@ func multipartETag(named []social.Part) (string, error) {
 
 // Abort aborts an upload and deletes its parts.
 func (s *Service) Abort(ctx context.Context, b social.Bucket, u social.Upload) error {
+	ctx = strong(ctx)
 	_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
 		{Key: schema.Upload(b.Owner, b.Name, u.ID), Op: store.Remove},
 	}})

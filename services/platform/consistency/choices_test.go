@@ -13,12 +13,12 @@ import (
 // number, read "Consistency levels" in services/DESIGN.md.
 var choices = map[string]int{
 	"consistency.Brief":           8,
-	"consistency.Confirm":         24,
+	"consistency.Confirm":         23,
 	"consistency.Everyone":        38,
-	"consistency.FromAll":         3,
+	"consistency.FromAll":         4,
 	"consistency.GetConfirmed":    16,
 	"consistency.Latest":          13,
-	"consistency.LatestOf":        2,
+	"consistency.LatestOf":        1,
 	"consistency.Majority":        44,
 	"consistency.WriteEverywhere": 12,
 	"store.All":                   3,

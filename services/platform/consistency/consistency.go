@@ -38,7 +38,7 @@ func Brief(ctx context.Context) context.Context {
 // majority is reachable, it returns the first result.
 func Confirm[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
 	v, err := read(ctx)
-	if social.KindOf(err) != social.NotFound {
+	if social.KindOf(err) != social.NotFound || store.RequestOf(ctx).IsStrong() {
 		return v, err
 	}
 	confirmed, again := read(Majority(ctx))

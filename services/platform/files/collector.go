@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/logtail"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/tasks"
@@ -144,6 +146,10 @@ func (k *Collector) Task() tasks.Task {
 	}
 	run := func(ctx context.Context, pass *tasks.Pass) error {
 		return pass.EachDue(ctx, schema.FamilyUnreferencedFile, isOld, func(e store.Entry) error {
+			if last, _ := e.Row.Last(); len(last.Value) > 0 {
+				object := store.Key{Slot: e.Key.Slot, Family: schema.FamilyObject, Sort: string(last.Value)}
+				return k.collectContent(ctx, e.Key.Sort, object)
+			}
 			return k.collect(ctx, e.Key.Sort)
 		})
 	}
@@ -185,6 +191,29 @@ func (k *Collector) collect(ctx context.Context, id string) error {
 	}
 	if held, err := k.held(all, row); held || err != nil {
 		return err
+	}
+	return k.write(ctx, Remove(id), done)
+}
+
+// collectContent is collect for a file with KeepWhileIn.
+func (k *Collector) collectContent(ctx context.Context, id string, object store.Key) error {
+	isContent := func(ctx context.Context) (bool, error) {
+		rows, err := k.cfg.Rows.GetMany(ctx, []store.Key{object})
+		return err == nil && slices.ContainsFunc(rows[0].Births, func(b crdt.Birth) bool {
+			file, err := schema.FileIn(object.Family, b)
+			return file == id || err != nil
+		}), err
+	}
+	isKept, err := isContent(ctx)
+	if err == nil && !isKept {
+		isKept, err = consistency.FromAll(ctx, isContent)
+	}
+	if err != nil {
+		return err
+	}
+	done := store.Mutation{Key: schema.UnreferencedFile(id), Op: store.Remove}
+	if isKept {
+		return k.write(ctx, done)
 	}
 	return k.write(ctx, Remove(id), done)
 }

@@ -68,6 +68,12 @@ type File struct {
 // the same request, so that it does not expire in between and the write's coordinator has it.
 func Keep(id string) store.Mutation { return schema.KeepFile(id) }
 
+// KeepWhileIn returns the mutation that has a kept file removed after a day, unless it is the content of an object by
+// then. A deletion that defeats a put without having seen it cannot remove its file.
+func KeepWhileIn(id string, object store.Key) store.Mutation {
+	return store.Mutation{Key: schema.UnreferencedFile(id), Op: store.Put, Value: []byte(object.Sort)}
+}
+
 // Remove returns the mutation that removes a file. Write it together with the removal of the row
 // that refers to the file. Its blocks are deleted once no file uses them.
 func Remove(id string) store.Mutation {

@@ -59,16 +59,20 @@ var (
 		Origin: source, Lifetime: withAccount, Handler: nobody,
 		Export: notExported(redundant), Restore: notRestored(firstStep), Feed: notFed(redundant), Access: Neutral})
 	FamilyBucket = family(Kind{Number: 75, Name: "buckets", Key: Parts{userID("user"), label("bucket")},
-		Origin: source, Lifetime: withBucket, Handler: leader, Sync: store.Sync{Update: true, Remove: true},
+		Origin: source, Lifetime: withBucket, Handler: leader, Sync: store.Sync{Update: true, Remove: true}, Switched: true,
 		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseSettings}, Feed: notFed(ofPrograms), Access: Grants})
 	FieldBucketPolicy = field(Field{Number: 1, Name: "policy", DecidesAccess: true}, FamilyBucket)
 	FieldBucketCORS   = field(Field{Number: 2, Name: "CORS", DecidesAccess: true}, FamilyBucket)
 	FieldBucketTags   = field(Field{Number: 3, Name: "tags"}, FamilyBucket)
 	FieldBucketPublic = field(Field{Number: 4, Name: "public", DecidesAccess: true}, FamilyBucket)
 	FieldBucketNoACLs = field(Field{Number: 5, Name: "no ACLs", DecidesAccess: true}, FamilyBucket)
+	// FieldBucketClosed marks a bucket that is deleted, unless it has objects.
+	FieldBucketClosed = field(Field{Number: 6, Name: "closed", NoSync: true, Feature: feature(Feature{
+		Name: "deletions of buckets that spare later objects", Version: 7, Before: written,
+	})}, FamilyBucket)
 
 	FamilyObject = family(Kind{Number: 77, Name: "objects", Key: Parts{userID("user"), label("bucket"), label("object")},
-		Origin: source, Lifetime: withBucket, Handler: leader,
+		Origin: source, Lifetime: withBucket, Handler: leader, Switched: true,
 		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseUses}, Feed: notFed(ofPrograms), Access: Grants, Priority: -2})
 	FieldObjectTags     = field(Field{Number: 1, Name: "tags"}, FamilyObject) // replaces the tags in the row's value
 	FieldObjectPublic   = field(Field{Number: 2, Name: "public", DecidesAccess: true}, FamilyObject, FamilyUpload)

@@ -17,6 +17,8 @@ type Demand struct {
 	Coordinator bool `cbor:"4,keyasint,omitempty"`
 	// Serial selects the coordinator of serial writes.
 	Serial bool `cbor:"5,keyasint,omitempty"`
+	// Strong extends Quorum to store.Strong.
+	Strong bool `cbor:"6,keyasint,omitempty"`
 }
 
 // DemandOf returns the Demand of the context's request on a partition.
@@ -26,6 +28,7 @@ func DemandOf(ctx context.Context, p store.Partition) Demand {
 		return Demand{}
 	}
 	d := Demand{Quorum: r.Consistency != store.One, Everyone: r.Consistency == store.Everyone}
+	d.Strong = r.Consistency == store.Strong
 	if needs := r.Needs(p); len(needs) > 0 {
 		d.Needs = VectorOf(needs).Append(nil)
 	}

@@ -1,0 +1,284 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
+	"grapevine/store/transact"
+)
+
+// The reads and writes of a request with store.Strong. See "Strong consistency" in DESIGN.md.
+
+const (
+	// voteTime is how long an owner that has voted for a coordinator votes for no other.
+	voteTime = time.Second
+	// voteMargin is how long before the end of its votes a coordinator stops writing. The next one's clock may be
+	// behind by that much.
+	voteMargin = 100 * time.Millisecond
+	// majorityWait limits the wait for votes, and that for a majority to have what this node has.
+	majorityWait = voteTime + voteTime/2
+	// everyOwnerWait is how long a removal waits for the owners that it can do without.
+	everyOwnerWait = voteTime / 5
+	// maxMajorityPause is the longest pause before the owners are asked again.
+	maxMajorityPause = 50 * time.Millisecond
+)
+
+var (
+	errNotYet = errors.New("replica: the owner still lacks a write")
+	errRival  = errors.New("replica: the owner has voted for another coordinator")
+)
+
+// ballot is an owner's vote for the coordinator of a partition.
+type ballot struct {
+	mu    sync.Mutex
+	given p2p.NodeID
+	last  time.Duration // of the last vote, since the node started
+	rival time.Duration // of the last vote for another node; a vote from before the start is not known
+}
+
+// vote returns the time since the last vote for another node, which is positive. If that is at least voteTime, the
+// candidate has the vote.
+func (b *ballot) vote(candidate p2p.NodeID, now time.Duration) time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	rival := b.rival
+	if b.given != candidate {
+		rival = b.last
+	}
+	if now-rival >= voteTime {
+		b.given, b.last, b.rival = candidate, now, rival
+	}
+	return max(now-rival, 1)
+}
+
+// readStrong calls read once this node has all that a majority has, and returns once a majority has all that was read.
+func (rp *readPath) readStrong(ctx context.Context, p store.Partition, read func() error) error {
+	if !rp.copies.serves(p) {
+		return wire.ErrNotServing
+	}
+	err := rp.askMajority(ctx, p, func(ctx context.Context, peer p2p.NodeID) error { return rp.fetchAll(ctx, peer, p) })
+	if err == nil {
+		err = read()
+	}
+	if err != nil {
+		return err
+	}
+	mine, set := rp.partitions[p].snapshot(), rp.placement.Load().sets[p]
+	if peers, needed := set.majority(); rp.partitions[p].countCovering(peers, mine) >= needed {
+		return nil
+	}
+	return rp.askMajority(ctx, p, func(ctx context.Context, peer p2p.NodeID) error {
+		theirs, err := rp.vectorOf(ctx, peer, p) // which makes the peer fetch what it lacks
+		if err == nil && !theirs.Covers(mine) {
+			return errNotYet
+		}
+		return err
+	})
+}
+
+// writeStrong is writeHere with the votes of a majority of the owners. It confirms the write once a majority has it,
+// and has voted for no other coordinator meanwhile.
+func (wp *writePath) writeStrong(
+	ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int, d wire.Demand,
+	g goal, until time.Time,
+) (store.Receipt, error) {
+	elected, err := wp.elect(ctx, p)
+	if err != nil {
+		return store.Receipt{}, err
+	}
+	if end := elected.Add(voteTime - voteMargin); until.IsZero() || end.Before(until) {
+		until = end
+	}
+	w.Mutations = wp.withoutNeedlessTimes(ctx, p, w.Mutations)
+	receipt, err := wp.writeHere(ctx, p, w, checks, size, wire.Demand{Needs: d.Needs}, g, until)
+	if err != nil && !isOneOf(err, store.ErrDurability, store.ErrExists, store.ErrNotFound) {
+		return receipt, err
+	}
+	mine := wp.partitions[p].snapshot()
+	failed := wp.reads.askMajority(ctx, p, func(ctx context.Context, peer p2p.NodeID) error {
+		theirs, err := wp.askVote(ctx, peer, p, elected)
+		if err == nil && !theirs.Covers(mine) {
+			return errNotYet
+		}
+		return err
+	})
+	if failed != nil || !wp.votesForItself(p, elected) {
+		return store.Receipt{}, store.ErrUncertain
+	}
+	return receipt, err
+}
+
+// withoutNeedlessTimes sets OnlySeen in removals if this node has every earlier write. A bucket would otherwise keep
+// a row for each object that was deleted within store.RemovalsLast, and its listings would scan them.
+func (wp *writePath) withoutNeedlessTimes(
+	ctx context.Context, p store.Partition, ms []store.Mutation,
+) []store.Mutation {
+	isTimed := func(m store.Mutation) bool { return m.Op == store.Remove && wp.cfg.Defaults(m.Key.Family).Switched }
+	if !slices.ContainsFunc(ms, isTimed) || !wp.net.Steady() {
+		return ms
+	}
+	ctx, cancel := context.WithTimeout(ctx, everyOwnerWait)
+	defer cancel()
+	var group errgroup.Group
+	for _, peer := range wp.placement.Load().sets[p].peers {
+		group.Go(func() error { return wp.reads.fetchAll(ctx, peer, p) })
+	}
+	if group.Wait() != nil {
+		return ms
+	}
+	ms = slices.Clone(ms)
+	for i := range ms {
+		ms[i].OnlySeen = ms[i].OnlySeen || isTimed(ms[i])
+	}
+	return ms
+}
+
+// elect gets the votes of a majority, and all their writes. It returns a time before those votes.
+func (wp *writePath) elect(ctx context.Context, p store.Partition) (time.Time, error) {
+	if !wp.copies.serves(p) {
+		return time.Time{}, wire.ErrNotServing
+	}
+	for began := time.Now(); ; {
+		asked, isRefused := time.Now(), new(atomic.Bool)
+		if !wp.votesForItself(p, asked) {
+			isRefused.Store(true)
+		} else if wp.reads.askMajority(ctx, p, func(ctx context.Context, peer p2p.NodeID) error {
+			theirs, err := wp.askVote(ctx, peer, p, asked)
+			if errors.Is(err, errRival) {
+				isRefused.Store(true)
+			}
+			if err != nil {
+				return err
+			}
+			return wp.reads.fetchMissing(ctx, peer, p, theirs)
+		}) == nil {
+			return asked, nil
+		}
+		if !isRefused.Load() || time.Since(began) > majorityWait || !sleep(ctx, maxMajorityPause) {
+			return time.Time{}, store.ErrUnavailable
+		}
+	}
+}
+
+// votesForItself reports whether this node has its own vote, and has given none to another since a time.
+func (wp *writePath) votesForItself(p store.Partition, since time.Time) bool {
+	isOnlyOwner := len(wp.placement.Load().sets[p].owners) == 0
+	return isOnlyOwner || isUnrivalled(wp.partitions[p].ballot.vote(wp.cfg.Self, time.Since(wp.started)), since)
+}
+
+func isUnrivalled(lastRival time.Duration, since time.Time) bool {
+	return lastRival >= max(voteTime, time.Since(since))
+}
+
+// askVote returns the vector of a peer that votes for this node, and has voted for no other since a time.
+func (wp *writePath) askVote(
+	ctx context.Context, peer p2p.NodeID, p store.Partition, since time.Time,
+) (*causal.Vector, error) {
+	if !wp.net.alive(peer) {
+		return nil, p2p.ErrUnreachable
+	}
+	answer, err := wp.antiEntropy.askVectors(ctx, peer, vecsRequest{Partitions: []store.Partition{p}, Vote: true})
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.reply.LastRival != 0 && !isUnrivalled(answer.reply.LastRival, since):
+		return nil, errRival
+	case !answer.ready(p):
+		return nil, wire.ErrNotServing
+	}
+	return answer.vectors[0], nil
+}
+
+// majority returns the peers that a majority is made of, and how many of them it needs besides this node. Future
+// owners are among them, since other nodes may already take them for owners.
+func (set *ownerSet) majority() (peers []p2p.NodeID, needed int) {
+	spare := len(set.owners) / 2
+	if spare == 0 { // it needs every owner
+		return set.owners, len(set.owners)
+	}
+	return set.peers, len(set.peers) - spare
+}
+
+// askMajority calls ask for all peers at once, and again after errNotYet, until it has succeeded for a majority.
+// Otherwise it returns store.ErrUnavailable. A future owner that is still copying counts, since it will copy the rest.
+func (rp *readPath) askMajority(
+	ctx context.Context, p store.Partition, ask func(context.Context, p2p.NodeID) error,
+) error {
+	set := rp.placement.Load().sets[p]
+	peers, needed := set.majority()
+	ctx, cancel := context.WithTimeout(ctx, majorityWait)
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	defer cancel()
+	agreed := make(chan bool, len(peers))
+	for _, peer := range peers {
+		asking.Go(func() {
+			err := ask(ctx, peer)
+			for pause := time.Millisecond; errors.Is(err, errNotYet) && sleep(ctx, pause); {
+				err, pause = ask(ctx, peer), min(2*pause, maxMajorityPause)
+			}
+			agreed <- err == nil || errors.Is(err, wire.ErrNotServing) && !slices.Contains(set.owners, peer)
+		})
+	}
+	for open := len(peers); needed > 0; open-- {
+		if needed > open {
+			return store.ErrUnavailable
+		}
+		if <-agreed {
+			needed--
+		}
+	}
+	return nil
+}
+
+// vectorOf returns the vector of a peer that has caught up with a partition.
+func (rp *readPath) vectorOf(ctx context.Context, peer p2p.NodeID, p store.Partition) (*causal.Vector, error) {
+	results := make(chan vectorResult, 1)
+	rp.queryVector(peer, vectorQuery{p, results})
+	select {
+	case r := <-results:
+		return r.has, r.err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-rp.ctx.Done():
+		return nil, store.ErrEngineClosed
+	}
+}
+
+// fetchAll fetches what a peer has now.
+func (rp *readPath) fetchAll(ctx context.Context, peer p2p.NodeID, p store.Partition) error {
+	theirs, err := rp.vectorOf(ctx, peer, p)
+	if err != nil {
+		return err
+	}
+	return rp.fetchMissing(ctx, peer, p, theirs)
+}
+
+func (rp *readPath) fetchMissing(ctx context.Context, peer p2p.NodeID, p store.Partition, theirs *causal.Vector) error {
+	if rp.partitions[p].missing(theirs).Empty() {
+		return nil
+	}
+	return rp.antiEntropy.catchUpWith(ctx, peer, p, theirs)
+}
+
+// countCovering returns how many of the peers are known to have all writes in a vector.
+func (p *partition) countCovering(peers []p2p.NodeID, v *causal.Vector) (n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, peer := range peers {
+		if theirs := p.theirs[peer]; theirs != nil && theirs.Covers(v) {
+			n++
+		}
+	}
+	return n
+}
