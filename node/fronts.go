@@ -103,8 +103,8 @@ func (n *Node) apiConfig(s integrationParts, b backupParts, d discoveryParts) ht
 func (n *Node) newMastodonAPI(gw *gateway.Gateway, s integrationParts, d discoveryParts) *mastodon.Front {
 	return mastodon.New(mastodon.Config{
 		Gateway: gw, PublicURL: n.cfg.PublicURL, Version: Version(), Now: n.deps.Now, Cache: n.cache,
-		FailureIsFresh: n.store.FailureIsFresh,
-		Users:          s.users, OAuth: s.oauth, Graph: s.graph, Foreign: s.foreign, Announce: s.logIns.ended,
+		FailureIsFresh: n.store.FailureIsFresh, MayBeSplit: n.store.Watermarks().MayBeSplit,
+		Users: s.users, OAuth: s.oauth, Graph: s.graph, Foreign: s.foreign, Announce: s.logIns.ended,
 		Posts: s.posts, Publishing: s.publishing, PostLimit: s.publishing.Limit, Media: s.media, Signer: s.signer,
 		Emoji: s.emoji, Announcements: s.announcements,
 		Timelines: s.timelines, Lists: s.lists, Notifications: s.inbox, Filters: s.filters,

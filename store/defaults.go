@@ -21,15 +21,15 @@ type Defaults struct {
 // of a Switched row is dropped, since it may have been removed meanwhile.
 const RemovalsLast = 30 * 24 * time.Hour
 
-// Reads says when a read with consistency One asks a majority of the owners instead. If no majority is
-// reachable, one owner answers. It does not apply to ScanIndex.
+// Reads says when a read with consistency One asks a majority of the owners instead. It does not apply to ScanIndex.
 type Reads uint8
 
 const (
 	// ConfirmMiss asks a majority before Get returns ErrNotFound. It is for rows that a client names right
-	// after it has created them, perhaps through another node.
+	// after it has created them, perhaps through another node. Without one, the error is ErrUnavailable.
 	ConfirmMiss Reads = iota + 1
 	// PreferMajority always asks one. It is for rows that are seldom read, and must not be stale.
+	// Without one, any owner answers.
 	PreferMajority
 )
 

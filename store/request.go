@@ -36,6 +36,8 @@ const (
 // It is safe for concurrent use.
 type Request struct {
 	Consistency Consistency
+	// OneOfTwo lets a Quorum read of a partition with two owners do with one, since either may crash.
+	OneOfTwo bool
 	// Durability is the number of durable copies a write must have for the call
 	// to succeed, or Default or All.
 	Durability int
@@ -64,6 +66,7 @@ type Request struct {
 
 	missed atomic.Bool
 	gaps   atomic.Uint64
+	late   atomic.Uint64
 	began  atomic.Uint64
 	lags   atomic.Uint32 // a slot plus one
 
@@ -161,6 +164,35 @@ func (r *Request) NoteGap() {
 	if r != nil {
 		r.gaps.Add(1)
 	}
+}
+
+type fallbackKey struct{}
+
+// WithFallback returns a context whose failed reads leave no gap, because the caller has an earlier result to use.
+func WithFallback(ctx context.Context) context.Context {
+	return context.WithValue(ctx, fallbackKey{}, true)
+}
+
+// NoteGap is Request.NoteGap for the request of a context, unless that is from WithFallback.
+func NoteGap(ctx context.Context) {
+	if ctx.Value(fallbackKey{}) == nil {
+		RequestOf(ctx).NoteGap()
+	}
+}
+
+// NoteLate records that items may still arrive below those of a page, although all its reads were answered.
+func (r *Request) NoteLate() {
+	if r != nil {
+		r.late.Add(1)
+	}
+}
+
+// Holes returns the number of calls to NoteGap and NoteLate. A cursor must not pass a page during which it grew.
+func (r *Request) Holes() uint64 {
+	if r == nil {
+		return 0
+	}
+	return r.gaps.Load() + r.late.Load()
 }
 
 // Gaps returns the number of calls to NoteGap. Services skip some data that they cannot read, so a

@@ -164,7 +164,7 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 //go:noinline
 func register[I, O any](a *api, d declaration, op huma.Operation, h func(context.Context, *I) (*O, error)) {
 	a.addOperation(d.with(), op, reflect.TypeFor[I](),
-		func(op huma.Operation) { huma.Register(a.huma, op, wrapHandler(h)) })
+		func(op huma.Operation) { huma.Register(a.huma, op, wrapHandler(d.with(), h)) })
 }
 
 // addOperation completes an operation's documentation, has its tokens checked, and routes it.
@@ -190,17 +190,20 @@ func (a *api) addOperation(rt route, op huma.Operation, input reflect.Type, toHu
 }
 
 // wrapHandler returns a handler that also seals list cursors and converts errors.
-func wrapHandler[I, O any](h func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
+func wrapHandler[I, O any](rt route, h func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
 	return func(ctx context.Context, in *I) (*O, error) {
-		x := exchangeOf(ctx)
+		x, reads := exchangeOf(ctx), store.RequestOf(ctx)
 		if in, ok := any(in).(listInput); ok {
-			reads := store.RequestOf(ctx)
 			reads.Partial = !reads.Writes
 			if err := in.openCursor(x); err != nil {
 				return nil, asProblem(x.Exchange, err)
 			}
 		}
+		gaps := reads.Gaps()
 		out, err := h(ctx, in)
+		if err == nil && reads.Gaps() > gaps && !mayBePartial(rt, reads, out) {
+			err = store.ErrUnavailable
+		}
 		if err != nil {
 			return nil, asProblem(x.Exchange, err)
 		}

@@ -95,7 +95,17 @@ func (p *usersReply) complete(x *exchange) { sealPage(x, &p.Body.Page) }
 func (p *gatheredReply[T]) complete(x *exchange) { sealPage(x, &p.Body.Page) }
 
 // isPartial reports whether the request has left out data that it could not reach.
-func (x *exchange) isPartial() bool { return store.RequestOf(x.Request.Context()).Gaps() > 0 }
+func (x *exchange) isPartial() bool { return store.RequestOf(x.Request.Context()).Holes() > 0 }
+
+// mayBePartial reports whether a reply is sent although it lacks unreachable data. A page says so. A write has been
+// made, and the routes that are not for apps describe failures in their own terms.
+func mayBePartial(rt route, reads *store.Request, reply any) bool {
+	_, isPage := reply.(list)
+	if raw, ok := reply.(*rawReply); ok {
+		isPage = raw != nil && raw.isPage
+	}
+	return isPage || reads.Partial || reads.Writes || rt.scope == noApps || rt.isOpen
+}
 
 func sealPage[T any](x *exchange, p *social.Page[T]) {
 	p.Partial = x.isPartial()

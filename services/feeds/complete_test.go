@@ -41,11 +41,13 @@ func TestMastodonListsWaitOnlyForAFreshFailure(t *testing.T) {
 		time.Sleep(5 * time.Second) // cached rows expire
 		for _, path := range []string{
 			"/api/v1/timelines/public", "/api/v1/timelines/home", "/api/v1/timelines/list/" + list.ID,
-			"/api/v1/directory", "/api/v1/trends/tags", "/api/v1/accounts/search?q=a",
+			"/api/v1/directory", "/api/v1/accounts/search?q=a",
 			"/api/v2/search?type=statuses&q=hot", "/api/v2/search?type=hashtags&q=te",
 		} {
 			began := time.Now()
-			if w := s.Send(0, ada, "GET", path, ""); w.Code != http.StatusOK || time.Since(began) > 100*time.Millisecond {
+			w := s.Send(0, ada, "GET", path, "")
+			isRefused := w.Code == http.StatusServiceUnavailable && w.Header().Get("Retry-After") != ""
+			if !isRefused || w.Header().Get("Link") != "" || time.Since(began) > 100*time.Millisecond {
 				t.Errorf("%s: %d %.200s", path, w.Code, w.Body)
 			}
 		}

@@ -119,7 +119,7 @@ func TestAnAppThatHasWrittenMissesNoPostBehindASlowWrite(t *testing.T) {
 	})
 }
 
-func TestListsServeWhatASideOfASplitReaches(t *testing.T) {
+func TestListsOnASideOfASplitArePartialOrUnavailable(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
 		reader, near, far, split := splitScene(s)
@@ -142,7 +142,11 @@ func TestListsServeWhatASideOfASplitReaches(t *testing.T) {
 				began := time.Now()
 				w := s.Send(0, reader, "GET", path, "")
 				has := func(text string) bool { return strings.Contains(w.Body.String(), text) }
-				if w.Code != http.StatusOK || !has(near.ID) || has(far.ID) == isSplit || has(`"partial":true`) != (isSplit && path[1] == 'v') || time.Since(began) > 100*time.Millisecond {
+				isRight := w.Code == http.StatusOK && has(near.ID) && has(far.ID) != isSplit && has(`"partial":true`) == isSplit
+				if isSplit && strings.HasPrefix(path, "/api/") {
+					isRight = w.Code == http.StatusServiceUnavailable
+				}
+				if !isRight || time.Since(began) > 100*time.Millisecond {
 					s.T.Errorf("%s, split %v: %d after %s: %.300s", path, isSplit, w.Code, time.Since(began), w.Body)
 				}
 			}
@@ -201,7 +205,7 @@ func TestAPostThatArrivesAfterManyNewerOnesIsAGap(t *testing.T) {
 				time.Sleep(10 * time.Millisecond)
 				s.Post(0, reader, "newer")
 			}
-			s.Equal("0 <nil>", strings.Count(l.Body(), "event: gap"), ctx.Err())
+			s.Equal("0 context canceled", strings.Count(l.Body(), "event: gap"), ctx.Err()) // the app's stream is closed
 			hasGap := func(after string) bool {
 				resumed := s.Listen(1, reader, "home", after)
 				defer resumed.Stop()
@@ -212,7 +216,7 @@ func TestAPostThatArrivesAfterManyNewerOnesIsAGap(t *testing.T) {
 			during := l.Last()
 			s.Net.Heal()
 			s.Settle()
-			s.Equal("true context canceled", strings.Contains(l.Body(), "event: gap"), ctx.Err()) // the app's stream is closed
+			s.Equal("true", strings.Contains(l.Body(), "event: gap"))
 			s.Post(0, reader, "afterwards")
 			s.Settle()
 			s.Equal("true false", hasGap(during), hasGap(l.Last()))

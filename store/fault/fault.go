@@ -39,6 +39,7 @@ const (
 
 	// In services/platform/paging.
 	FailPartialPages Name = "fail-partial-pages" // one unreachable item fails a page
+	PassHoles        Name = "pass-holes"         // an app or a cursor is led past items that are unreachable
 
 	// In services/feeds/live.
 	SkipMissedChanges Name = "skip-missed-changes" // a stream does not look for the deletions and edits that it has missed

@@ -203,7 +203,7 @@ func (m batchRead[Q, A]) uncached(ctx context.Context, qs []Q) ([]A, error) {
 // noteGap returns the error of a read, and records a gap in the request if no owner answered.
 func noteGap(ctx context.Context, err error) error {
 	if errors.Is(err, store.ErrUnavailable) {
-		store.RequestOf(ctx).NoteGap()
+		store.NoteGap(ctx)
 	}
 	return err
 }

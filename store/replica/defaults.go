@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"grapevine/crdt"
@@ -32,18 +31,15 @@ func (m batchRead[Q, A]) prefersMajority(ctx context.Context, qs []Q) bool {
 	})
 }
 
-// confirmMiss returns the result of a Get that has not found its row.
+// confirmMiss returns the result of a Get that has not found its row. Without a majority it cannot tell.
 func (rp *readPath) confirmMiss(ctx context.Context, k store.Key) (crdt.Row, error) {
 	r := store.RequestOf(ctx)
 	if rp.cfg.Defaults(k.Family).Reads != store.ConfirmMiss || !r.AllowsStale() {
 		return crdt.Row{}, store.ErrNotFound
 	}
-	row, err := rp.Get(withQuorum(ctx), k)
-	switch {
-	case err == nil:
+	row, err := rp.Get(store.WithSession(ctx, &store.Request{Consistency: store.Quorum, OneOfTwo: true}), k)
+	if err == nil {
 		r.NoteLag(k.Slot) // the rows that belong to this one are likely to be missing too
-	case errors.Is(err, store.ErrUnavailable):
-		err = store.ErrNotFound
 	}
-	return row, err
+	return row, noteGap(ctx, err)
 }

@@ -66,6 +66,7 @@ type outages struct {
 	mu   sync.Mutex
 	lost map[p2p.NodeID]time.Time // since when, for those that have not returned
 	past []outage                 // oldest first
+	last time.Time                // when a peer was last lost, or returned
 }
 
 type outage struct{ began, ended time.Time }
@@ -79,11 +80,23 @@ func (o *outages) note(peer p2p.NodeID, isReachable bool) {
 		o.lost = map[p2p.NodeID]time.Time{}
 	}
 	if began, wasLost := o.lost[peer]; !isReachable {
-		o.lost[peer] = time.Now()
+		o.lost[peer], o.last = time.Now(), time.Now()
 	} else if wasLost {
+		o.last = time.Now()
 		delete(o.lost, peer)
 		o.past = append(o.past[max(len(o.past)-maxOutages+1, 0):], outage{began, time.Now()})
 	}
+}
+
+// settleTime is enough for the owners to compare their partitions, which they do every second during a failure, and
+// for fan-out to follow.
+const settleTime = 2 * time.Second
+
+// isSettled reports whether no peer was lost or has returned within settleTime.
+func (nw *network) isSettled() bool {
+	nw.outages.mu.Lock()
+	defer nw.outages.mu.Unlock()
+	return time.Since(nw.outages.last) >= settleTime
 }
 
 // HadOutage reports whether a peer that was already unreachable some time ago has returned within another time.

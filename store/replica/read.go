@@ -44,7 +44,8 @@ func (rp *readPath) awaitDemand(ctx context.Context, p store.Partition, d wire.D
 		return err
 	}
 	if d.Quorum {
-		return rp.fetchQuorum(ctx, p, d.Everyone)
+		anyNumber := d.Everyone || d.OneOfTwo && len(rp.placement.Load().sets[p].owners) == 1
+		return rp.fetchQuorum(ctx, p, anyNumber)
 	}
 	if d.Coordinator {
 		return rp.takeOver(ctx, p, d.Serial)

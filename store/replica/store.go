@@ -174,7 +174,12 @@ func (s *Store) start() {
 	s.done.Go(s.applier.runApplier)
 	s.done.Go(s.replicator.runThrottled)
 	s.done.Go(s.replicator.runPusher)
-	s.done.Go(func() { s.network.runWatch(s.replicator.outbox.recheck) })
+	s.done.Go(func() {
+		s.network.runWatch(func() {
+			s.replicator.outbox.recheck()
+			s.changeStream.noteReachability()
+		})
+	})
 	s.done.Go(s.antiEntropy.runSync)
 	s.done.Go(s.ringMember.runMembership)
 	s.done.Go(s.writePath.runProof)

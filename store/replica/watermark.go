@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,25 +22,42 @@ type watermarkReply struct {
 	Report  watermark.Report `cbor:"1,keyasint"`
 	Changes stream.Part      `cbor:"2,keyasint"`
 	Epoch   uint64           `cbor:"3,keyasint,omitempty"` // of the change stream
+	// Unsettled means that the peer has just noticed a failure or a return, or believes that the caller is down.
+	Unsettled bool `cbor:"4,keyasint,omitempty"`
 }
 
 // Watermarks returns the watermarks of lists. They count on fan-out to call TakeLogged.
 func (cs *changeStream) Watermarks() *watermark.Watermarks { return cs.watermarks }
 
 func (cs *changeStream) handleWatermark(
-	_ context.Context, _ p2p.NodeID, request watermarkRequest,
+	_ context.Context, from p2p.NodeID, request watermarkRequest,
 ) (watermarkReply, error) {
 	report := cs.watermarks.Report(request.Since) // first, so that the changes include all that it reports as done
 	changes, epoch := cs.publisher.After(request.Position)
-	return watermarkReply{report, changes, epoch}, nil
+	return watermarkReply{report, changes, epoch, !cs.net.isSettled() || !cs.net.alive(from)}, nil
 }
+
+// noteReachability tells the watermarks whether the unreachable members can confirm writes among themselves.
+func (cs *changeStream) noteReachability() {
+	place, missing := cs.placement.Load(), 0
+	for _, m := range place.ring.View().Members() {
+		missing += one(cs.net.isMissing(m))
+	}
+	lacksOwner := slices.ContainsFunc(place.owners, func(owner p2p.NodeID) bool { return !cs.net.alive(owner) })
+	cs.watermarks.SetSplit(missing >= 2 && lacksOwner)
+}
+
+// doubtTime is how long rounds do not count while a peer that is believed alive fails them. A failure is noticed by
+// then.
+const doubtTime = 3 * time.Second
 
 // silenceTime is how long a peer that has not sent its report in time is not asked. One that refuses, as while it
 // starts, is asked again in the next round, since it may have taken on work by then.
 const silenceTime = 2 * time.Second
 
 func (cs *changeStream) runWatermarks() {
-	cs.watermarks.Run(cs.ctx, &reporters{changeStream: cs, silent: map[p2p.NodeID]time.Time{}})
+	type times = map[p2p.NodeID]time.Time
+	cs.watermarks.Run(cs.ctx, &reporters{changeStream: cs, silent: times{}, doubted: times{}})
 }
 
 // reporters implements watermark.Cluster.
@@ -47,6 +65,8 @@ type reporters struct {
 	*changeStream
 	mu     sync.Mutex
 	silent map[p2p.NodeID]time.Time
+	// doubted has the peers whose last answer was missing or unsettled, with the time of the first such.
+	doubted map[p2p.NodeID]time.Time
 }
 
 // Peers includes edge nodes, since they choose IDs too.
@@ -54,6 +74,7 @@ func (r *reporters) Peers() (peers []watermark.Peer) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.silent, func(_ p2p.NodeID, since time.Time) bool { return time.Since(since) >= silenceTime })
+	maps.DeleteFunc(r.doubted, func(peer p2p.NodeID, _ time.Time) bool { return !r.net.alive(peer) })
 	place := r.Ring()
 	for _, m := range r.cfg.Members.Members() {
 		if place != nil && m.ID != r.cfg.Self && r.net.alive(m.ID) && r.silent[m.ID].IsZero() {
@@ -64,11 +85,7 @@ func (r *reporters) Peers() (peers []watermark.Peer) {
 	return peers
 }
 
-func (r *reporters) ReachesAll() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return len(r.silent) == 0 && r.net.reachesAll()
-}
+func (r *reporters) IsSettled() bool { return r.net.isSettled() }
 
 func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {
 	var reply watermarkReply
@@ -76,9 +93,20 @@ func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (wate
 	err := r.net.attempt(ctx, peer, protoWatermark, request, &reply)
 	if err == nil {
 		r.subscriber.CatchUp(peer, reply.Changes, reply.Epoch)
-	} else if time.Since(began) >= readAttempt {
-		r.mu.Lock()
-		defer r.mu.Unlock()
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err == nil && !reply.Unsettled {
+		delete(r.doubted, peer)
+		return reply.Report, nil
+	}
+	if r.doubted[peer].IsZero() {
+		r.doubted[peer] = began
+	}
+	if time.Since(r.doubted[peer]) < doubtTime {
+		return watermark.Report{}, watermark.ErrUnsettled
+	}
+	if err != nil && time.Since(began) >= readAttempt {
 		r.silent[peer] = time.Now()
 	}
 	return reply.Report, err

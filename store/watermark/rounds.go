@@ -2,6 +2,7 @@ package watermark
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -21,7 +22,12 @@ const (
 	nearRound = 20 * time.Millisecond
 	// maxPause is the longest time between a reader's rounds while work holds the watermark back.
 	maxPause = 50 * time.Millisecond
+	// unsettledPause is the time after a round that did not count. It is short of using up the budget.
+	unsettledPause = 200 * time.Millisecond
 )
+
+// ErrUnsettled means that a round must not count.
+var ErrUnsettled = errors.New("watermark: the nodes do not agree yet on which of them are reachable")
 
 // Peer is a reachable node.
 type Peer struct {
@@ -34,10 +40,11 @@ type Peer struct {
 type Cluster interface {
 	// Peers returns all that are reachable.
 	Peers() []Peer
-	// ReachesAll reports whether Peers lacks no member, and all report only work that is worth a long wait.
-	ReachesAll() bool
+	// IsSettled is false just after a member has failed or returned. Its writes and its fan-out are then being taken
+	// over, which no report shows.
+	IsSettled() bool
 	// Ask calls a peer's Tracker.Report, with a time limit. When it succeeds, this node's caches must have all that
-	// the peer had committed when it reported.
+	// the peer had committed when it reported. The error is ErrUnsettled if it is too early to go on without the peer.
 	Ask(ctx context.Context, peer p2p.NodeID, since int64) (Report, error)
 }
 
@@ -97,9 +104,27 @@ func (w *Watermarks) Run(ctx context.Context, cluster Cluster) {
 		case <-w.changed:
 		case <-due:
 		}
-		peers := cluster.Peers()
-		w.advance(peers, w.ask(ctx, cluster, w.plan(peers)), cluster.ReachesAll())
+		if !w.runRound(ctx, cluster) {
+			w.mu.Lock()
+			w.isUnsettled = true
+			w.mu.Unlock()
+			sleep(ctx, unsettledPause, nil)
+		}
 	}
+}
+
+// runRound asks the peers that the readers need, and advances. It reports false if the cluster is not settled.
+func (w *Watermarks) runRound(ctx context.Context, cluster Cluster) bool {
+	if !cluster.IsSettled() {
+		return false
+	}
+	peers := cluster.Peers()
+	last := w.ask(ctx, cluster, w.plan(peers))
+	if last.isUnsettled || !cluster.IsSettled() {
+		return false
+	}
+	w.advance(peers, last)
+	return true
 }
 
 // nextRound returns when readers need a round, if they do.
@@ -191,29 +216,33 @@ func (w *Watermarks) since() int64 { return w.raise(Notifications, time.Time{}).
 type round struct {
 	answered map[p2p.NodeID]bool // has all that were asked
 	took     time.Duration
+
+	isUnsettled bool
 }
 
 func (w *Watermarks) ask(ctx context.Context, cluster Cluster, peers []Peer) round {
 	began, answered := time.Now(), map[p2p.NodeID]bool{}
 	since := w.Current(Notifications).UnixMicro()
 	var calls sync.WaitGroup
+	isUnsettled := false
 	for _, p := range peers {
 		calls.Go(func() {
 			report, err := cluster.Ask(ctx, p.ID, since)
 			w.mu.Lock()
 			defer w.mu.Unlock()
+			isUnsettled = isUnsettled || errors.Is(err, ErrUnsettled)
 			if answered[p.ID] = err == nil; err == nil {
 				w.record(w.peer(p.ID), report, since)
 			}
 		})
 	}
 	calls.Wait()
-	return round{answered, time.Since(began)}
+	return round{answered, time.Since(began), isUnsettled}
 }
 
 // advance raises the watermarks as far as the reports allow, and releases the readers. It leaves out the peers that
 // have failed to answer in the round.
-func (w *Watermarks) advance(peers []Peer, last round, reachesAll bool) {
+func (w *Watermarks) advance(peers []Peer, last round) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	maps.DeleteFunc(w.peers, func(_ p2p.NodeID, p *peer) bool { return time.Since(p.heard) > Horizon })
@@ -238,7 +267,7 @@ func (w *Watermarks) advance(peers []Peer, last round, reachesAll bool) {
 	for d, mark := range all.marks(at) {
 		w.raise(Depth(d), time.UnixMicro(mark))
 	}
-	w.lastRound, w.alone, w.reachesAll = later(w.lastRound, heard), len(peers) == 0, reachesAll
+	w.lastRound, w.alone, w.isUnsettled = later(w.lastRound, heard), len(peers) == 0, false
 	for r := range w.waiting {
 		if !w.marks[r.depth].Before(r.mark) {
 			close(r.passed)

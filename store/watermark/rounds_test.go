@@ -22,7 +22,7 @@ type scene struct {
 	tasks  sync.WaitGroup
 	delay  atomic.Int64 // of a call, beyond the usual, in nanoseconds
 
-	lacksMember atomic.Bool // one that is not among the others
+	isUnsettled atomic.Bool
 
 	mu    sync.Mutex
 	asked []int
@@ -56,7 +56,7 @@ func (s *scene) Peers() (peers []Peer) {
 	return peers
 }
 
-func (s *scene) ReachesAll() bool { return !s.lacksMember.Load() }
+func (s *scene) IsSettled() bool { return !s.isUnsettled.Load() }
 
 func (s *scene) Ask(_ context.Context, peer p2p.NodeID, since int64) (Report, error) {
 	i := int(peer[0] - '0')
@@ -265,14 +265,13 @@ func TestAReaderWaitsForASlowWriteBelowTheItemThatItRequires(t *testing.T) {
 	})
 }
 
-// Such a write may be waiting for the node that has failed.
-func TestDuringAFailureAReaderWaitsOnlyTwoSecondsForASlowWrite(t *testing.T) {
+func TestAReaderWaitsUntilTheClusterHasSettled(t *testing.T) {
 	withPeers(t, 1, func(s *scene) {
-		s.others[0].Begin(Writing)
+		s.isUnsettled.Store(true)
 		item := time.Now()
-		time.AfterFunc(time.Second, func() { s.lacksMember.Store(true) })
-		if s.Await(s.t.Context(), Posts, item, true); time.Since(item) != 2*time.Second {
-			t.Errorf("the reader waits for %s", time.Since(item))
+		time.AfterFunc(3*time.Second, func() { s.isUnsettled.Store(false) })
+		if mark := s.Await(s.t.Context(), Posts, item, false); !mark.After(item) || time.Since(item) < 3*time.Second {
+			t.Errorf("after %s the watermark is %s above the item", time.Since(item), mark.Sub(item))
 		}
 	})
 }

@@ -21,8 +21,10 @@ const (
 
 const (
 	// A reader waits for at most shortWait, or for longWait if no round is recent. One that requires an item waits
-	// for longWait during a failure, and otherwise until maxHeldBack.
+	// until maxHeldBack.
 	shortWait, longWait = 250 * time.Millisecond, 2 * time.Second
+	// settleWait is how long a reader waits for a failure to be noticed, and for the cluster to settle.
+	settleWait = 5 * time.Second
 	// maxHeldBack is the age at which a reader gets an item that it requires. It is less than the Horizon, because a
 	// request has only ten seconds, and must still read its page.
 	maxHeldBack = Horizon - time.Second
@@ -47,7 +49,9 @@ type Watermarks struct {
 	lastRound  time.Time // when all peers had last been asked or heard from; monotonic, like lastWanted
 	lastWanted time.Time
 	alone, far bool // in the last round
-	reachesAll bool // after the last round
+
+	isUnsettled bool // the last round did not count
+	split       split
 }
 
 // reader waits for a watermark.
@@ -126,7 +130,7 @@ func (w *Watermarks) Await(ctx context.Context, d Depth, item time.Time, require
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.waiting, r)
-	if w.far && w.marks[d].Before(mark) && time.Since(w.lastRound) > recent {
+	if w.far && !w.isUnsettled && w.marks[d].Before(mark) && time.Since(w.lastRound) > recent {
 		return w.raise(d, w.now().Add(-time.Duration(d+1)*usualDelay))
 	}
 	return w.raise(d, time.Time{})
@@ -139,10 +143,7 @@ func (w *Watermarks) keepsWaiting(r *reader, waited time.Duration, required bool
 	_, isWaiting := w.waiting[r]
 	lacksRound := time.Since(w.lastRound) > recent // the watermark is then too old to use
 	holdsBack := required && max(waited, w.now().Sub(r.mark)) < maxHeldBack
-	if waited < longWait {
-		return isWaiting && (lacksRound || holdsBack)
-	}
-	return isWaiting && holdsBack && w.reachesAll // during a failure, polling can miss items anyway
+	return isWaiting && (holdsBack || lacksRound && waited < longWait || w.isUnsettled && waited < settleWait)
 }
 
 // want tells Run that a reader needs a watermark. It returns nil if the reader should not wait.

@@ -14,6 +14,7 @@ import (
 	"grapevine/services/federation"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 const webFingerPath = "/.well-known/webfinger"
@@ -173,6 +174,9 @@ func (f *Front) serve(path string, document read) {
 		d, err := document(ctx, from, x.Request)
 		if err == nil {
 			d, err = from.Publish(ctx, d)
+		}
+		if err == nil && store.RequestOf(ctx).Gaps() > 0 { // the other server would drop what the document lacks
+			err = store.ErrUnavailable
 		}
 		if err != nil {
 			return err

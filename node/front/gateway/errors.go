@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -146,6 +147,10 @@ func (x *Exchange) Classify(err error) *Error {
 	e := x.classify(err)
 	if x.isUnchecked && dependsOnViewer(e.Class) {
 		return x.classify(ErrUnchecked)
+	}
+	// Services hide what they cannot check, which must not pass for a final answer.
+	if x.store.Gaps() > 0 && slices.Contains([]int{http.StatusForbidden, http.StatusNotFound, http.StatusGone}, e.Status) {
+		return x.classify(store.ErrUnavailable)
 	}
 	return e
 }

@@ -77,7 +77,7 @@ func (f *Front) getAccounts(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	users, err := f.Users.GetMany(c.ctx, ids)
+	users, err := f.Users.ByID(c.ctx, ids)
 	if err != nil {
 		return nil, err
 	}

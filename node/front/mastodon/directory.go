@@ -51,10 +51,8 @@ func (f *Front) directory(c *call) (any, error) {
 // latestAuthors returns the members who wrote the latest public posts, most recent first.
 func (c *call) latestAuthors() ([]social.User, error) {
 	posts, err := collect(activePosts, func(pageReq social.PageRequest) (postPage, error) {
-		return fetchPage(c, pageReq, func(pageReq social.PageRequest) (postPage, error) {
-			page, _, err := c.f.Timelines.Public(c.ctx, c.who, social.PostFilter{Local: true}, pageReq)
-			return page, err
-		})
+		page, _, err := c.f.Timelines.Public(c.ctx, c.who, social.PostFilter{Local: true}, pageReq)
+		return page, err
 	})
 	if err != nil {
 		return nil, err

@@ -139,7 +139,7 @@ const maxPositioned = maxPages * social.MaxPage
 
 // accountsByPosition is accountList for a bound of Mastodon. A list that is too long begins again.
 func (c *call) accountsByPosition(fetch func(social.PageRequest) (userPage, error)) ([]*account, error) {
-	users, err := collect(maxPositioned, func(pageReq social.PageRequest) (userPage, error) { return fetchPage(c, pageReq, fetch) })
+	users, err := collect(maxPositioned, fetch)
 	if len(users) == maxPositioned {
 		for _, name := range bounds {
 			delete(c.params, name)

@@ -44,6 +44,8 @@ import (
 type Config struct {
 	// FailureIsFresh reports whether a read that has reached no owner is worth repeating.
 	FailureIsFresh func() bool
+	// MayBeSplit reports whether nodes that cannot be reached may have new posts.
+	MayBeSplit func() bool
 
 	Gateway *gateway.Gateway
 	// PublicURL is the prefix of all absolute URLs. If it is empty, the request's address is used.

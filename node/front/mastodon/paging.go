@@ -86,7 +86,7 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 	var page social.Page[T]
 	// Apps treat an empty page as the end of the list, so look beyond a long run of hidden items.
 	for range maxPages {
-		if page, err = fetchPage(c, pageReq, fetch); err != nil {
+		if page, err = fetch(pageReq); err != nil {
 			return nil, err
 		}
 		at := stoppedAt(page, id, pageReq)
@@ -122,7 +122,8 @@ func stoppedAt[T any](page social.Page[T], id func(T) string, pageReq social.Pag
 	case len(page.Items) > 0:
 		newest = id(page.Items[0])
 	}
-	if at := strings.TrimPrefix(page.Prev, newerCursor); at > newest {
+	// A page with a hole has a second id in its cursor.
+	if at, _, _ := strings.Cut(strings.TrimPrefix(page.Prev, newerCursor), newerCursor); at > newest {
 		return at
 	}
 	return ""
@@ -204,7 +205,7 @@ func pageByOffset[T any](c *call, size pageSize, fetch func(social.PageRequest) 
 	if in.Offset >= maxPages*social.MaxPage {
 		return nil, nil
 	}
-	items, err := collect(in.Offset+p.Limit, func(pageReq social.PageRequest) (social.Page[T], error) { return fetchPage(c, pageReq, fetch) })
+	items, err := collect(in.Offset+p.Limit, fetch)
 	return items[min(in.Offset, len(items)):], err
 }
 

@@ -12,7 +12,6 @@ import (
 	"grapevine/services/federation"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 //go:generate go test -run TestTheTableOfRoutesIsCurrent -update .
@@ -115,8 +114,6 @@ type call struct {
 // Serve implements gateway.Front.
 func (f *Front) Serve(x *gateway.Exchange) {
 	c := &call{Exchange: x, f: f, base: f.baseURL(x)}
-	reads := store.RequestOf(x.Request.Context())
-	reads.Partial = reads.Brief && !reads.Writes
 	c.ctx = ratelimit.WithReport(x.Request.Context(), func(_ string, q ratelimit.Quota) { c.reportQuota(q) })
 	f.mux.ServeHTTP(c, x.Request)
 }
@@ -163,7 +160,7 @@ func (rt *route) run(c *call) (any, error) {
 	if err := c.useOwnIDs(); err != nil {
 		return nil, err
 	}
-	return rt.serve(c)
+	return rt.serveWhole(c)
 }
 
 // id returns the {id} of the path.

@@ -38,7 +38,7 @@ func (f *Front) getStatuses(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	posts, err := f.Posts.Views(c.ctx, c.who, ids)
+	posts, err := f.Posts.ByID(c.ctx, c.who, ids)
 	if err != nil {
 		return nil, err
 	}

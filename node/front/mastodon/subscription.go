@@ -181,6 +181,10 @@ func (s *subscription) filtersChanged(ctx context.Context) bool {
 
 func (s *subscription) forward(events []live.Event) error {
 	for _, e := range events {
+		// An app that loses its stream polls from the newest item that it has.
+		if (e.Kind == live.KindPost || e.Kind == live.KindNotification) && s.f.MayBeSplit() {
+			return errIncomplete
+		}
 		var name string
 		// The event may reach this node before an account that it names.
 		entity, err := consistency.Confirm(s.ctx, func(ctx context.Context) (entity any, err error) {

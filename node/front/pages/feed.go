@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // rss is an RSS 2.0 document. encoding/xml replaces the characters that XML forbids.
@@ -62,6 +63,9 @@ const rssType = "application/rss+xml"
 func (v *visit) sendFeed(title, description, path string, posts []*social.Post) error {
 	if err := v.meet(posts...); err != nil {
 		return err
+	}
+	if store.RequestOf(v.ctx).Gaps() > 0 { // a feed cannot say that it lacks posts
+		return store.ErrUnavailable
 	}
 	c := channel{
 		Title: title + " · " + v.community(communityWait).Name, Link: v.base + path, Description: html.EscapeString(description), // readers take it for HTML

@@ -257,6 +257,15 @@ func (s *Service) GetMany(ctx context.Context, ids []string) ([]social.User, err
 	return users, nil
 }
 
+// ByID is like GetMany, but a majority confirms that an account does not exist: the caller may forget it.
+func (s *Service) ByID(ctx context.Context, ids []string) ([]social.User, error) {
+	users, err := s.GetMany(ctx, ids)
+	if err != nil || len(users) == len(ids) {
+		return users, err
+	}
+	return s.GetMany(consistency.Confirming(ctx), ids)
+}
+
 // readProfiles returns the user of each id, or nil for one that does not exist or is hidden.
 func (s *Service) readProfiles(ctx context.Context, ids []string) ([]*social.User, error) {
 	keys := make([]store.Key, len(ids))

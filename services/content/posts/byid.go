@@ -2,13 +2,11 @@ package posts
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 // ByID returns up to social.MaxPage posts in the order of ids, each once. It leaves out those that do not exist or that
@@ -33,7 +31,7 @@ func (s *Service) ByID(ctx context.Context, viewer social.Identity, ids []string
 	return slices.DeleteFunc(shown, func(p *social.Post) bool { return p == nil }), err
 }
 
-// resolveConfirmed is confirmed for several posts: it asks a majority, if there is one, for those that it misses.
+// resolveConfirmed is confirmed for several posts: it asks a majority for those that it misses.
 func (s *Service) resolveConfirmed(ctx context.Context, viewer social.Identity, ids []string) ([]resolved, error) {
 	seen, err := s.resolve(ctx, viewer, ids)
 	if err != nil {
@@ -48,10 +46,7 @@ func (s *Service) resolveConfirmed(ctx context.Context, viewer social.Identity, 
 	if len(missing) == 0 {
 		return seen, nil
 	}
-	again, err := s.resolve(consistency.Majority(ctx), viewer, missing)
-	if errors.Is(err, store.ErrUnavailable) {
-		return seen, nil
-	}
+	again, err := s.resolve(consistency.Confirming(ctx), viewer, missing)
 	for i, v := range again {
 		seen[slices.Index(ids, missing[i])] = v
 	}

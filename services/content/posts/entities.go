@@ -44,7 +44,7 @@ func (s *Service) resolveNames(ctx context.Context, t string, hosts []string, ea
 func (s *Service) holders(ctx context.Context, names []string, earlier map[string]string) (map[string]string, error) {
 	ids, err := s.users.IDs(ctx, names)
 	if err == nil && slices.Contains(ids, "") { // the name may just have been claimed through another node
-		ids, err = consistency.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.users.IDs(ctx, names) })
+		ids, err = s.users.IDs(consistency.Confirming(ctx), names)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("resolve mentions: %w", err)
@@ -104,7 +104,7 @@ func (s *Service) usernames(ctx context.Context, ids []string) (map[string]strin
 		return nil, nil
 	}
 	slices.Sort(ids)
-	users, err := s.users.GetMany(ctx, slices.Compact(ids))
+	users, err := s.users.GetMany(store.WithFallback(ctx), slices.Compact(ids)) // the text has the earlier names
 	if errors.Is(err, store.ErrUnavailable) {
 		return nil, nil
 	}

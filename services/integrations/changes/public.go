@@ -3,7 +3,6 @@ package changes
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -74,11 +73,11 @@ func (s *Service) conceal(ctx context.Context, changes []wireChange) error {
 			keys[i] = schema.Post(r.ReplyTo)
 		}
 		rows, err := s.cfg.Rows.GetMany(ctx, keys)
-		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+		if err != nil {
 			return fmt.Errorf("read parent posts: %w", err)
 		}
 		for i, r := range some {
-			if i < len(rows) && s.isPublic(ctx, store.Entry{Key: keys[i], Row: rows[i]}) {
+			if s.isPublic(ctx, store.Entry{Key: keys[i], Row: rows[i]}) {
 				continue
 			}
 			r.ReplyTo = ""

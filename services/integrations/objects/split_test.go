@@ -232,8 +232,10 @@ func TestAFailedPutDoesNotUndoALaterDeletion(t *testing.T) {
 		c.heal()
 		c.has("new", "")
 
-		c.SkipTime(26 * time.Hour)
-		time.Sleep(2 * time.Hour)
+		for range 2 {
+			c.SkipTime(26 * time.Hour)
+			time.Sleep(15 * time.Minute)
+		}
 		all := store.Range{Slot: schema.User(c.bucket.Owner).Slot, Family: schema.FamilyFile, Limit: 10}
 		c.Equal("1", testenv.Must(c.Nodes[0].Store().Count(c.T.Context(), all)))
 		c.has("old", "first")

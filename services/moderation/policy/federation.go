@@ -129,7 +129,7 @@ func (s *Service) Federation(ctx context.Context) (Federation, error) {
 	if r := s.cached(ctx); r.Settings.Federation.On() {
 		return r.federation(), nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
+	ctx, cancel := context.WithTimeout(store.WithFallback(ctx), refreshTimeout)
 	defer cancel()
 	if now, further, err := s.readSettings(ctx); err == nil && !now.Federation.On() { // without reading and compiling the filters
 		return Federation{Mode: now.Federation, Domain: now.FederationDomain, Foreign: further.takeover}, nil

@@ -4,8 +4,8 @@
 // The rules are stored in one slot, and every node caches them in memory. An owner's cache is
 // invalidated when the rows change; another node's is up to a second old. While no owner is
 // reachable, the last known rules apply. A node that has not read the rules since it started checks posts by those that
-// it has saved, and accepts no sign-ups, and no login that they might forbid. The members-only setting has stricter
-// rules, which are in visitors.go.
+// it has saved, and accepts no sign-ups, and no login that they might forbid. One that has never read them accepts no
+// texts. The members-only setting has stricter rules, which are in visitors.go.
 package policy
 
 import (
@@ -112,7 +112,7 @@ func (s *Service) cached(ctx context.Context) *rules {
 		stale = time.Duration(now-asked).Abs() > maxAge && s.asked.CompareAndSwap(asked, now)
 	}
 	if stale {
-		ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
+		ctx, cancel := context.WithTimeout(s.withFallback(ctx), refreshTimeout)
 		defer cancel()
 		if r, err := s.read(ctx); err == nil {
 			return r
@@ -122,6 +122,24 @@ func (s *Service) cached(ctx context.Context) *rules {
 		return cmp.Or(s.saved.recalled.Load(), new(rules))
 	}
 	return last
+}
+
+// forTexts is like cached, but fails on a node that has never read the rules.
+func (s *Service) forTexts(ctx context.Context) (*rules, error) {
+	if s.hasRules() {
+		return s.cached(ctx), nil
+	}
+	return s.read(ctx)
+}
+
+func (s *Service) hasRules() bool { return s.IsLoaded() || s.saved.recalled.Load() != nil }
+
+// withFallback returns the context of a read for whose result the last known rules can stand in.
+func (s *Service) withFallback(ctx context.Context) context.Context {
+	if s.hasRules() {
+		return store.WithFallback(ctx)
+	}
+	return ctx
 }
 
 func (s *Service) read(ctx context.Context) (r *rules, err error) {
@@ -165,7 +183,7 @@ func (s *Service) latestSettings(ctx context.Context) (social.Settings, unpublis
 	if last == nil {
 		return s.readSettings(ctx)
 	}
-	ctx, cancel := context.WithTimeout(ctx, maxAge)
+	ctx, cancel := context.WithTimeout(store.WithFallback(ctx), maxAge)
 	defer cancel()
 	if now, further, err := s.readSettings(ctx); err == nil {
 		return now, further, nil

@@ -16,6 +16,9 @@ import (
 func (s *Service) Staff(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, maxAge)
 	defer cancel()
+	if s.staff.Load() != nil {
+		ctx = store.WithFallback(ctx)
+	}
 	if entries, err := s.Rows.Scan(ctx, schema.Staff()); err == nil {
 		s.staff.Store(new(schema.Others(entries)))
 	}

@@ -23,17 +23,21 @@ func filteredError(field string) error {
 
 // Screen rejects texts that match any filter, since they cannot be held for review.
 func (s *Service) Screen(ctx context.Context, field string, texts ...string) error {
-	if r := s.cached(ctx); r.block.In(texts...) || r.hold.In(texts...) {
+	r, err := s.forTexts(ctx)
+	if err == nil && (r.block.In(texts...) || r.hold.In(texts...)) {
 		return filteredError(field)
 	}
-	return nil
+	return err
 }
 
 // ScreenFor is Screen, and also refuses links from a new account.
 func (s *Service) ScreenFor(ctx context.Context, author, field, said string) error {
-	r := s.cached(ctx)
-	if err := s.Screen(ctx, field, said); err != nil || r.NewcomerDays == 0 || !slices.ContainsFunc(text.Entities(said), isLink) {
+	if err := s.Screen(ctx, field, said); err != nil {
 		return err
+	}
+	r := s.cached(ctx)
+	if r.NewcomerDays == 0 || !slices.ContainsFunc(text.Entities(said), isLink) {
+		return nil
 	}
 	isNew, _, err := s.history(ctx, r.Settings, author)
 	if isNew && !slices.Contains(s.Staff(ctx), author) {
@@ -49,9 +53,12 @@ func isLink(e text.Entity) bool { return e.Type == text.Link }
 // Vet rejects a post that is not allowed, and returns social.ErrReview for one that needs approval.
 // fresh is true for a new post and false for an edit.
 func (s *Service) Vet(ctx context.Context, p social.Post, fresh bool) error {
-	r := s.cached(ctx)
+	r, err := s.forTexts(ctx)
+	if err != nil {
+		return err
+	}
 	isNew, today, err := s.history(ctx, r.Settings, p.Author)
-	if err != nil && !errors.Is(err, store.ErrUnavailable) {
+	if err != nil {
 		return fmt.Errorf("read the history of %s: %w", p.Author, err)
 	}
 	return r.vet(p, isNew, fresh && today >= r.NewcomerPosts)
@@ -60,7 +67,10 @@ func (s *Service) Vet(ctx context.Context, p social.Post, fresh bool) error {
 // VetRemote is Vet for the post of another server. The caller decides whether its author is new, since that
 // server can give its posts any date.
 func (s *Service) VetRemote(ctx context.Context, p social.Post, isNew bool) error {
-	r := s.cached(ctx)
+	r, err := s.forTexts(ctx)
+	if err != nil {
+		return err
+	}
 	if !isNew {
 		return r.vet(p, false, false)
 	}

@@ -245,7 +245,7 @@ func (s *Service) ownersAgree(ctx context.Context, a Access) bool {
 }
 
 func (s *Service) storedAccess(ctx context.Context) (a Access, _ error) {
-	row, err := s.Rows.Get(ctx, schema.Setting(membersOnlySetting))
+	row, err := s.Rows.Get(store.WithFallback(ctx), schema.Setting(membersOnlySetting))
 	if err == nil {
 		a, err = accessOf(row)
 	}

@@ -33,19 +33,23 @@ func Brief(ctx context.Context) context.Context {
 	return store.WithSession(ctx, &store.Request{Brief: true})
 }
 
-// Confirm calls read, and retries with a majority if it returns NotFound: a write that was just
+// Confirming is like Majority, for a read that confirms an absence. One of two owners is enough.
+func Confirming(ctx context.Context) context.Context {
+	return store.WithSession(ctx, &store.Request{Consistency: store.Quorum, OneOfTwo: true})
+}
+
+// Confirm calls read, and retries with a majority if it returns NotFound: a write that was
 // acknowledged through another node may not have reached the owner that was queried first. If no
-// majority is reachable, it returns the first result.
+// majority is reachable, the error is store.ErrUnavailable.
 func Confirm[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
 	v, err := read(ctx)
 	if social.KindOf(err) != social.NotFound || store.RequestOf(ctx).IsStrong() {
 		return v, err
 	}
-	confirmed, again := read(Majority(ctx))
-	if errors.Is(again, store.ErrUnavailable) {
-		return v, err
+	if v, err = read(Confirming(ctx)); errors.Is(err, store.ErrUnavailable) {
+		store.NoteGap(ctx)
 	}
-	return confirmed, again
+	return v, err
 }
 
 // WriteEverywhere makes a write with store.WaitAll. It is for mutations that their family cannot

@@ -2,6 +2,7 @@ package consistency_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"grapevine/crdt/causal"
@@ -30,14 +31,14 @@ func TestAnAbsenceIsConfirmedByAMajorityThatSeesTheSession(t *testing.T) {
 	}
 }
 
-func TestNotFoundIsReturnedWithoutMajority(t *testing.T) {
+func TestAnAbsenceWithoutAMajorityIsUnavailable(t *testing.T) {
 	_, err := consistency.Confirm(t.Context(), func(ctx context.Context) (int, error) {
 		if store.RequestOf(ctx) != nil {
 			return 0, store.ErrUnavailable
 		}
 		return 0, social.Errorf(social.NotFound, "absent")
 	})
-	if social.KindOf(err) != social.NotFound {
-		t.Errorf("%v, want NotFound", err)
+	if !errors.Is(err, store.ErrUnavailable) {
+		t.Errorf("%v, want it unavailable", err)
 	}
 }

@@ -147,8 +147,7 @@ func (k *Collector) Task() tasks.Task {
 	run := func(ctx context.Context, pass *tasks.Pass) error {
 		return pass.EachDue(ctx, schema.FamilyUnreferencedFile, isOld, func(e store.Entry) error {
 			if last, _ := e.Row.Last(); len(last.Value) > 0 {
-				object := store.Key{Slot: e.Key.Slot, Family: schema.FamilyObject, Sort: string(last.Value)}
-				return k.collectContent(ctx, e.Key.Sort, object)
+				return k.collectContent(ctx, e.Key.Sort, last)
 			}
 			return k.collect(ctx, e.Key.Sort)
 		})
@@ -195,8 +194,13 @@ func (k *Collector) collect(ctx context.Context, id string) error {
 	return k.write(ctx, Remove(id), done)
 }
 
-// collectContent is collect for a file with KeepWhileIn.
-func (k *Collector) collectContent(ctx context.Context, id string, object store.Key) error {
+// collectContent is collect for a file with KeepWhileIn, which has made the birth. It looks twice, a day apart,
+// because a restore writes a file before its object.
+func (k *Collector) collectContent(ctx context.Context, id string, birth crdt.Birth) error {
+	if k.cfg.Now().Sub(birth.Time.Time()) < UnreferencedTTL {
+		return nil
+	}
+	object := store.Key{Slot: schema.File(id).Slot, Family: schema.FamilyObject, Sort: string(birth.Value)}
 	isContent := func(ctx context.Context) (bool, error) {
 		rows, err := k.cfg.Rows.GetMany(ctx, []store.Key{object})
 		return err == nil && slices.ContainsFunc(rows[0].Births, func(b crdt.Birth) bool {
@@ -212,8 +216,11 @@ func (k *Collector) collectContent(ctx context.Context, id string, object store.
 		return err
 	}
 	done := store.Mutation{Key: schema.UnreferencedFile(id), Op: store.Remove}
-	if isKept {
+	switch {
+	case isKept:
 		return k.write(ctx, done)
+	case birth.Time.Time().Sub(social.TimeOf(id)) <= UnreferencedTTL:
+		return k.write(ctx, KeepWhileIn(id, object))
 	}
 	return k.write(ctx, Remove(id), done)
 }

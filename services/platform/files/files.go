@@ -68,8 +68,8 @@ type File struct {
 // the same request, so that it does not expire in between and the write's coordinator has it.
 func Keep(id string) store.Mutation { return schema.KeepFile(id) }
 
-// KeepWhileIn returns the mutation that has a kept file removed after a day, unless it is the content of an object by
-// then. A deletion that defeats a put without having seen it cannot remove its file.
+// KeepWhileIn returns the mutation that has a kept file removed after two days, unless it is the content of an
+// object. A deletion that defeats a put without having seen it cannot remove its file.
 func KeepWhileIn(id string, object store.Key) store.Mutation {
 	return store.Mutation{Key: schema.UnreferencedFile(id), Op: store.Put, Value: []byte(object.Sort)}
 }
@@ -88,9 +88,7 @@ func (s *Service) stat(ctx context.Context, id string) (File, error) {
 	}
 	row, err := s.cfg.Rows.Get(ctx, schema.File(id))
 	if errors.Is(err, store.ErrNotFound) { // a new file may not have reached this owner yet
-		if confirmed, again := s.cfg.Rows.Get(consistency.Majority(ctx), schema.File(id)); !errors.Is(again, store.ErrUnavailable) {
-			row, err = confirmed, again
-		}
+		row, err = s.cfg.Rows.Get(consistency.Confirming(ctx), schema.File(id))
 	}
 	if err != nil {
 		return File{}, fmt.Errorf("file %s: %w", id, err)

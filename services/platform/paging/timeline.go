@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 // newer is the prefix of a cursor that requests items newer than the id that follows it.
@@ -32,32 +35,63 @@ type Timeline[T any] struct {
 	Polled       Polled
 }
 
+// oldest is below all ids.
+const oldest = "00000000000000000000000000"
+
 // Page returns one page. The cursor is an id, to get older items, or newer followed by an
 // id, to get newer ones.
+//
+// After a page with a hole, the cursor for newer items also has the id above which some may be missing. It goes on
+// from its first id while they are, and then goes back to the second. So it repeats items rather than skip any.
 func (l Timeline[T]) Page(ctx context.Context, pageReq social.PageRequest) (social.Page[T], error) {
-	after, wantsNewer := pageReq.Cursor, false
-	if len(after) > 0 && after[:1] == newer {
-		after, wantsNewer = after[1:], true
-		if after == "" {
-			after = "-" // not an id, so Verify rejects it
+	after, wantsNewer := strings.CutPrefix(pageReq.Cursor, newer)
+	if !wantsNewer {
+		page, hasHole, err := l.page(ctx, after, false, pageReq.Limit)
+		if hasHole && page.Prev != "" {
+			page.Prev += newer + cmp.Or(page.Next, oldest)
 		}
+		return page, err
 	}
+	after, owed, isOwed := strings.Cut(after, newer)
+	if !isOwed {
+		owed = after
+	}
+	if after == "" || owed == "" {
+		return social.Page[T]{Items: []T{}}, InvalidCursor("list")
+	}
+	page, hasHole, err := l.page(ctx, owed, true, pageReq.Limit)
+	if err != nil || !hasHole {
+		return page, err
+	}
+	if isOwed {
+		page, _, err = l.page(ctx, after, true, pageReq.Limit)
+	}
+	page.Prev += newer + owed
+	return page, err
+}
+
+// page returns the page after an id, and whether it may lack items.
+func (l Timeline[T]) page(
+	ctx context.Context, after string, wantsNewer bool, limit int,
+) (_ social.Page[T], hasHole bool, _ error) {
+	request := store.RequestOf(ctx)
+	holes := request.Holes()
 	pages := List[T]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			return l.scan(ctx, after, !wantsNewer, limit)
 		},
 		Load: l.Load, Hidden: l.Hidden, Skipped: l.Skipped,
 	}
-	page, e, err := pages.page(ctx, social.PageRequest{Cursor: after, Limit: pageReq.Limit})
+	page, e, err := pages.page(ctx, social.PageRequest{Cursor: after, Limit: limit})
 	switch {
 	case err != nil:
-		return social.Page[T]{Items: []T{}}, err
+		return social.Page[T]{Items: []T{}}, false, err
 	case wantsNewer:
-		return reversePage(page, e, after), nil
+		page = reversePage(page, e, after)
 	case len(page.Items) > 0:
 		page.Prev = newer + e.first
 	}
-	return page, nil
+	return page, request.Holes() > holes && !fault.PassHoles.IsOn(), nil
 }
 
 // Accounts is like Page, for a list of accounts, which is oldest first unless the request asks for

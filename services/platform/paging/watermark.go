@@ -65,13 +65,25 @@ func (p Polled) AwaitCursor(ctx context.Context, cursor string) bool {
 }
 
 // BelowWatermark returns what scan does, which is like Timeline.Scan, without the items above the list's watermark.
-// It only affects the requests of clients.
+// It tells the request if a split may hide items below those. It only affects the requests of clients.
 func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, after string, older bool, limit int,
 	scan func(after string, limit int) ([]T, error)) ([]T, error) {
 	r := store.RequestOf(ctx)
 	if p.Watermarks == nil || r == nil || !r.Brief || r.Writes || fault.SkipWatermark.IsOn() {
 		return scan(after, limit)
 	}
+	found, err := belowWatermark(ctx, p, idOf, after, older, limit, scan)
+	if since, isSplit := p.Watermarks.Split(); isSplit && !fault.PassHoles.IsOn() {
+		if bound := schema.Earliest(since); slices.ContainsFunc(found, func(item T) bool { return idOf(item) >= bound }) {
+			r.NoteLate()
+		}
+	}
+	return found, err
+}
+
+func belowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, after string, older bool, limit int,
+	scan func(after string, limit int) ([]T, error)) ([]T, error) {
+	r := store.RequestOf(ctx)
 	now, mark := p.Watermarks.Now(), schema.Earliest(p.Watermarks.Current(p.Depth)) // before the scan
 	if older && p.AwaitCursor(ctx, after) {
 		return scan(after, limit)

@@ -18,7 +18,7 @@ type alone struct{ watermark.Cluster }
 
 func (alone) Peers() []watermark.Peer { return nil }
 
-func (alone) ReachesAll() bool { return true }
+func (alone) IsSettled() bool { return true }
 
 // The watermark is stuck, and others have added items on both sides of the reader's own.
 func TestAPageNeverHoldsBackTheReadersOwnItem(t *testing.T) {

@@ -19,6 +19,8 @@ type Demand struct {
 	Serial bool `cbor:"5,keyasint,omitempty"`
 	// Strong extends Quorum to store.Strong.
 	Strong bool `cbor:"6,keyasint,omitempty"`
+	// OneOfTwo is as in store.Request.
+	OneOfTwo bool `cbor:"7,keyasint,omitempty"`
 }
 
 // DemandOf returns the Demand of the context's request on a partition.
@@ -28,7 +30,7 @@ func DemandOf(ctx context.Context, p store.Partition) Demand {
 		return Demand{}
 	}
 	d := Demand{Quorum: r.Consistency != store.One, Everyone: r.Consistency == store.Everyone}
-	d.Strong = r.Consistency == store.Strong
+	d.Strong, d.OneOfTwo = r.Consistency == store.Strong, r.OneOfTwo
 	if needs := r.Needs(p); len(needs) > 0 {
 		d.Needs = VectorOf(needs).Append(nil)
 	}

@@ -1,0 +1,152 @@
+package feeds_test
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"testing"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
+)
+
+// follower reads a list of /v1 by its cursor for newer items.
+type follower struct {
+	reader       *simcluster.Account
+	path, cursor string
+	seen         []string
+}
+
+// catchUp reads until a page is empty, and reports whether any was partial.
+func (f *follower) catchUp(s *simcluster.Simulation, node int) (wasPartial bool) {
+	for range 20 {
+		var page social.Page[social.Post]
+		s.Expect(http.StatusOK, node, f.reader, "GET", f.path+"?limit=2&cursor="+url.QueryEscape(f.cursor), nil, &page)
+		for _, p := range page.Items {
+			f.seen = append(f.seen, p.Text)
+		}
+		if f.cursor, wasPartial = page.Prev, wasPartial || page.Partial; len(page.Items) == 0 {
+			return wasPartial
+		}
+	}
+	s.T.Fatalf("%s has no end", f.path)
+	return false
+}
+
+func (f *follower) hasSeen(s *simcluster.Simulation, texts ...string) {
+	s.T.Helper()
+	if seen := slices.Compact(slices.Sorted(slices.Values(f.seen))); !slices.Equal(seen, texts) {
+		s.T.Errorf("%s has shown %q, want %q", f.path, seen, texts)
+	}
+}
+
+func TestNoCursorPassesAPostWhoseOwnersAreUnreachable(t *testing.T) {
+	t.Parallel()
+	simcluster.Scattered.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
+		ada, bob := s.SignUpOwnedBy(1, "ada"), s.SignUpOwnedBy(2, "bob")
+		s.Expect(http.StatusOK, 0, ada, "POST", "/api/v1/accounts/"+bob.ID+"/follow", nil, nil)
+		first := s.Post(0, ada, "0")
+		home := &follower{reader: ada, path: "/v1/timelines/home"}
+		home.catchUp(s, 0)
+		hidden := s.Post(2, bob, "1")
+		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name, s.Nodes[1].Name}, []p2p.NodeID{s.Nodes[2].Name})
+		s.Settle()
+		for _, text := range []string{"2", "3", "4"} {
+			s.Post(0, ada, text)
+		}
+		s.Expect(http.StatusServiceUnavailable, 0, ada, "GET", "/api/v1/timelines/home?since_id="+first, nil, nil)
+		if !home.catchUp(s, 0) {
+			s.T.Error("no page is partial")
+		}
+		home.hasSeen(s, "0", "2", "3", "4")
+
+		s.Net.Heal()
+		s.Settle()
+		home.catchUp(s, 0)
+		home.hasSeen(s, "0", "1", "2", "3", "4")
+		if got := s.AppSees(0, ada, "/api/v1/timelines/home?since_id="+first); !slices.Contains(got, hidden) {
+			s.T.Errorf("the app gets %v, without %s", got, hidden)
+		}
+	})
+}
+
+// The reader's side has an owner of everything, so no read fails.
+func TestNoCursorPassesAPostFromTheOtherSideOfASplit(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		ada := signUpWhere(s, "ada", func(owns func(int) bool) bool { return owns(0) })
+		bob := signUpWhere(s, "bob", func(owns func(int) bool) bool { return owns(4) })
+		s.Expect(http.StatusOK, 0, ada, "POST", "/api/v1/accounts/"+bob.ID+"/follow", nil, nil)
+		first := s.Post(0, ada, "0")
+		s.Settle()
+		home := &follower{reader: ada, path: "/v1/timelines/home"}
+		home.catchUp(s, 0)
+		n := s.Nodes
+		s.Net.Partition([]p2p.NodeID{n[0].Name, n[1].Name, n[2].Name}, []p2p.NodeID{n[3].Name, n[4].Name})
+		s.Settle()
+		s.Post(4, bob, "1")
+		time.Sleep(time.Second)
+		s.Equal("["+first+"]", s.AppSees(0, ada, "/api/v1/timelines/home")) // nothing has passed that post yet
+		s.Post(0, ada, "2")
+		for _, list := range []string{"home", "public"} {
+			s.Expect(http.StatusServiceUnavailable, 0, ada, "GET", "/api/v1/timelines/"+list+"?min_id="+first, nil, nil)
+		}
+		home.catchUp(s, 0)
+		home.hasSeen(s, "0", "2")
+
+		s.Net.Heal()
+		s.Settle()
+		home.catchUp(s, 0)
+		home.hasSeen(s, "0", "1", "2")
+		s.Equal("2", len(s.AppSees(0, ada, "/api/v1/timelines/home?min_id="+first)))
+	})
+}
+
+func TestPollingMissesNothingWhenANodeCrashes(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		authors := threeAuthors(s)
+		pollThrough(s, authors, func() {
+			s.Crash(leaderOf(s, authors[0]))
+			time.Sleep(10 * time.Millisecond)
+		})
+	})
+}
+
+func TestWhatAMinorityLacksIsUnavailableAndNotAbsent(t *testing.T) {
+	simcluster.WithCommunity(t, 3, func(s *simcluster.Simulation) {
+		heal := s.Split()
+		eve := s.SignUp(1, "eve")
+		post := s.Post(1, eve, "new")
+		paths := []string{
+			"/v1/users/" + eve.ID, "/v1/users/@eve", "/v1/posts/" + post, "/v1/users/@eve/posts",
+			"/api/v1/accounts/" + eve.ID, "/api/v1/accounts/lookup?acct=eve", "/api/v1/statuses/" + post,
+			"/api/v1/statuses/" + post + "/context", "/api/v1/statuses?id[]=" + post, "/api/v1/accounts?id[]=" + eve.ID,
+			"/api/v1/statuses/" + post + "/favourited_by", "/api/v1/accounts/" + eve.ID + "/followers",
+			"/v1/posts/" + post + "/thread", "/v1/posts/" + post + "/likes", "/@eve", "/@eve/" + post, "/@eve.rss",
+		}
+		expect := func(want int) {
+			for _, path := range paths {
+				if status := s.Do(0, nil, "GET", path, nil, nil); status != want {
+					s.T.Errorf("%s: %d, want %d", path, status, want)
+				}
+			}
+		}
+		expect(http.StatusServiceUnavailable)
+		if _, status := s.LogIn(0, "eve", simcluster.Password); status != http.StatusServiceUnavailable {
+			s.T.Errorf("logging in gets %d", status)
+		}
+		heal()
+		expect(http.StatusOK)
+	})
+}
+
+func TestOneOfTwoNodesStillSaysWhatDoesNotExist(t *testing.T) {
+	simcluster.WithCommunity(t, 2, func(s *simcluster.Simulation) {
+		s.Crash(1)
+		s.Settle()
+		s.Expect(http.StatusNotFound, 0, nil, "GET", "/v1/users/@nobody", nil, nil)
+	})
+}
