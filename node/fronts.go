@@ -14,7 +14,6 @@ import (
 	"grapevine/services/accounts/access"
 	"grapevine/services/integrations/changes"
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/txn"
 )
 
 // buildFronts makes the gateway, and the APIs and pages behind it.
@@ -57,9 +56,6 @@ func (n *Node) newGateway(a accountParts) (*gateway.Gateway, error) {
 			AccountOf: func(token string) string { return a.users.AccountOf(a.foreign.KnownToken(token)) },
 			CatchUp: func(ctx context.Context, account string) error {
 				return n.store.CatchUpAfterFailover(ctx, schema.User(account).Slot)
-			},
-			Abandon: func(ctx context.Context, account, key string, attempt []byte) {
-				txn.Once{Rows: n.store, User: account, Key: key}.AbandonAttempts(ctx, attempt)
 			},
 		},
 		Closed: n.whyClosed, Refuses: n.policy.RefusesClient, Revoked: n.isRevoked, NoteUse: n.store.NoteUse,

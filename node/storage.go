@@ -68,7 +68,7 @@ func (n *Node) openStore() error {
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges,
 		CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
 		Indexes:    schema.Indexes(), AllHaveIndexes: n.allHaveIndexes,
-		Stages: fanout.Stages(), Rules: rules.Version, Container: schema.Container,
+		Stages: fanout.Stages(), Rules: rules.Version, Container: schema.Container, Reconcile: n.version.Reconcile,
 		Now: n.deps.Now, Log: n.log, Metrics: n.metrics, MinCopies: func() int { return n.settings.Current().MinCopies },
 	})
 	if err != nil {

@@ -51,8 +51,6 @@ type Request struct {
 	// Writes means that the call may write. Its decisions must be based on an owner's state at the
 	// start of the call, so it first renews the lease on cached rows.
 	Writes bool
-	// Attempt is set if a node may repeat the client's request. Its last byte counts the attempts, and the rest is the same in all.
-	Attempt []byte
 	// Partial means that the caller prefers a page without its unreachable items to an error. It learns of them from Gaps.
 	Partial bool
 	// IsSessionOwn means that the session has only writes of the account that makes the request. A client's token may

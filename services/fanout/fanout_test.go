@@ -201,21 +201,6 @@ func TestInterruptedAccountDeletionCompletes(t *testing.T) {
 	})
 }
 
-// TestTwoPostsWithSameKeyAreBothKept: a request delayed on a stopped node may take effect before or
-// after the response to its retry. There is no way to know which of the two posts the client
-// received.
-func TestTwoPostsWithSameKeyAreBothKept(t *testing.T) {
-	inBubble(t, func(w *fixture) {
-		ann := w.signUp("ann")
-		first := w.post(ann, social.NewPost{Text: "x", Key: "k"})
-		second := w.post(ann, social.NewPost{Text: "x"})
-		w.rows.Concurrently(schema.Idempotency(ann.User, "k"), []byte(second))
-		w.start(newLog(w), true, nil)
-		synctest.Wait()
-		wantIDs(t, "author's list", w.rowsOf(schema.FamilyAuthorPost, ann), []string{first, second})
-	})
-}
-
 func TestAnIdleWorkerDoesNothing(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		n := w.start(newLog(w), true, nil)

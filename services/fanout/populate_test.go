@@ -120,6 +120,7 @@ func (w *fixture) populate(l *log) population {
 		schema.HiddenReply(ann.User, bobs), schema.CaseEntry(ann.User, notice.ID, bobs),
 		schema.Alias(ann.User, "ann@example.org"), schema.Received(ann.User, "a like"), schema.SigningKey(ann.User),
 		schema.DomainBlock(ann.User, "far.example"), schema.CrossFollow(schema.Following(ann.User, bob.User), "far.example"),
+		schema.FormerID(post, social.NewID(slot, time.Now())),
 		schema.RemotePublic(post), schema.RemoteReader(post, bob.User), schema.PutPendingMention(post, "zed", nil).Key,
 		schema.AcceptedSender(ann.User, bob.User), schema.AcceptedSender(bob.User, ann.User),
 		schema.Address(ann.User, "ann@example.org"), schema.RecoveryCode(ann.User, "code"),

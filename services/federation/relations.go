@@ -268,7 +268,14 @@ func (in inbound) revert(ctx context.Context, a *activitypub.Object, at time.Tim
 	}
 	forget := store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Remove}
 	if r.Type == "Like" { // it is one row, and goes whether or not the actor may still see the post
-		return in.write(ctx, forget, schema.SwitchOff(schema.Liked(in.actor.ID, r.Target)))
+		ms := []store.Mutation{forget, schema.SwitchOff(schema.Liked(in.actor.ID, r.Target))}
+		merged, err := in.posts.MergedInto(ctx, r.Target)
+		if err != nil {
+			return err
+		} else if merged != "" {
+			ms = append(ms, schema.SwitchOff(schema.Liked(in.actor.ID, merged)))
+		}
+		return in.write(ctx, ms...)
 	}
 	if err := unlessRefused(in.end(ctx, r)); err != nil {
 		return err

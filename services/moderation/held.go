@@ -37,7 +37,9 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 		if err != nil {
 			return social.Job{}, err
 		}
-		return s.Jobs.Order(tx, who, social.NewJob{Queue: social.HeldQueue, RunAt: s.Now().Add(heldFor), Once: n.Key, Payload: schema.Document(schema.PendingPost(n))}, n.Media)
+		job := social.NewJob{Queue: social.HeldQueue, RunAt: s.Now().Add(heldFor), Once: n.Key}
+		job.Payload = schema.Document(schema.HeldPost(who.User, n))
+		return s.Jobs.Order(tx, who, job, n.Media)
 	})
 	if err != nil {
 		return job, err
@@ -76,7 +78,6 @@ func (s *Service) release(ctx context.Context, r social.Report) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	n.Key = "\x00" + job.ID // a key that no client can send
 	p, err := s.Posts.Approve(ctx, author, n)
 	return p.ID, err
 }

@@ -68,6 +68,8 @@ type Post struct {
 	QuoteApproval string `json:"-"`
 	// Group is the URI of the group on another server in which the post, or its thread, was posted. It is not verified.
 	Group string `json:"-"`
+	// KeyHash stands for the Idempotency-Key with which the post was made, if any.
+	KeyHash string `json:"-"`
 	// AmendedAt is the time of the last change that is no edit here, but one for other servers.
 	AmendedAt *time.Time `json:"-"`
 

@@ -50,9 +50,11 @@ const (
 	ReplayBatches       Name = "replay-batches"        // a subscriber applies a late or repeated batch again
 	CacheIgnoresSession Name = "cache-ignores-session" // a cache answers before it has the writes of the session
 
+	// In services/platform/schema.
+	KeepAttempts Name = "keep-attempts" // two posts with one idempotency key both stay
+
 	// In services/fanout/rules.
-	KeepUnanswered Name = "keep-unanswered" // a post whose response nobody got stays beside its retry
-	SkipRejects    Name = "skip-rejects"    // other servers are not told that a follow has ended
+	SkipRejects Name = "skip-rejects" // other servers are not told that a follow has ended
 
 	// In services/integrations/jobs.
 	KeepLease Name = "keep-lease" // a job whose lease has expired is not requeued

@@ -36,6 +36,8 @@ type applier struct {
 	keyFilter keyFilter
 	spare     *engineBatch // the previous engine batch, whose memory the next one reuses
 	acks      acks
+	// reconciled has the committed writes of Config.Reconcile that are not yet on their way to the other owners.
+	reconciled []work
 }
 
 func newApplier(b *base, copies *localCopies, net *network, rep *replicator, cs *changeStream) *applier {
@@ -233,18 +235,25 @@ func (ap *applier) applyAlone(w work) error {
 // inEngineBatch runs fn on an engine batch over a snapshot and commits it.
 func (ap *applier) inEngineBatch(fn func(*engineBatch) error) error {
 	var eb *engineBatch
-	err := ap.engine.View(func(snapshot store.Snapshot) error {
+	var reconciled []work
+	err := ap.engine.View(func(snapshot store.Snapshot) (err error) {
 		eb = ap.newEngineBatch(snapshot)
 		defer func() { eb.snapshot = nil }() // eb outlives the snapshot
 		if err := fn(eb); err != nil {
 			return err
 		}
+		if reconciled, err = eb.reconcile(); err != nil {
+			return err
+		}
 		return eb.updateIndexes()
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		err = ap.commit(eb)
 	}
-	return ap.commit(eb)
+	if err == nil {
+		ap.reconciled = append(ap.reconciled, reconciled...)
+	}
+	return err
 }
 
 // finishGroup replicates the committed writes and notifies all waiting callers.
@@ -258,6 +267,11 @@ func (ap *applier) finishGroup(group []work, err error, span *watermark.Span) {
 	if err == nil {
 		ap.notifyCoordinated(group)
 		ap.replicator.replicate(group, span)
+	}
+	if len(ap.reconciled) > 0 {
+		ap.notifyCoordinated(ap.reconciled)
+		ap.replicator.replicate(ap.reconciled, span)
+		ap.reconciled = nil
 	}
 	for _, w := range group {
 		ap.room.Release(w.size())

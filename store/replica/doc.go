@@ -28,6 +28,7 @@
 //	hints.go, drop.go       copies that are kept for their owners
 //	stability.go            pruning the log of dots
 //	removals.go             how long the time of a removal is kept, and puts that come later than that
+//	reconcile.go            writes that settle a conflict in the commit that reveals it
 //	incarnation.go          restored and copied disks
 //	changes.go              the change log
 //	legacy.go               older releases' data

@@ -57,6 +57,10 @@ type Config struct {
 	Stamp func(store.Key) uint64
 	// Container returns the row, if any, that a row must not outlive and that needs no value. Nil means none.
 	Container func(store.Key) (store.Key, bool)
+	// Reconcile, if not nil, is given each existing row that a commit changes, and may read others of its slot. The
+	// mutations that it returns are written in the same commit, without their conditions, and it is asked again.
+	// Every owner asks, so they must be harmless to repeat. It runs in the applier, and must be quick.
+	Reconcile func(changed store.Entry, get func(store.Key) crdt.Row) []store.Mutation
 	// Admit returns the mutations to apply for those of a caller of Write or WriteMany, or an error that refuses
 	// them. Nil admits all.
 	Admit func([]store.Mutation) ([]store.Mutation, error)

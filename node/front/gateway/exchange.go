@@ -45,8 +45,6 @@ type Exchange struct {
 	relayed bool  // the reply came from another node
 
 	isAuthenticated, isUnchecked bool // what became of its token
-
-	lostAttempt bool // a node to which it was forwarded may have served it
 }
 
 // serve runs a request through all steps.
@@ -62,9 +60,7 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx = social.WithAcceptLanguage(ctx, r.Header.Get("Accept-Language"))
 	if x.store.Writes && x.gateway.forwarder != nil {
-		if ctx = store.WithLease(ctx, x.lease); x.inbound != nil {
-			x.store.Attempt = x.inbound.request.Attempt
-		}
+		ctx = store.WithLease(ctx, x.lease)
 	}
 	x.Request = r.WithContext(ratelimit.WithClient(store.WithRequest(ctx, &x.store), x.ClientAddress()))
 	defer x.finish()
@@ -93,7 +89,6 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer leave()
-	defer x.abandonAttempts()
 	if x.findAccount(); x.forward() || x.preferHome() {
 		return
 	}

@@ -20,7 +20,6 @@ import (
 	"github.com/fxamacker/cbor/v2"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/fault"
@@ -63,9 +62,6 @@ type Cluster struct {
 	Now func() time.Time
 	// AwaitResumed waits, after a pause of the process, until it has noticed which clients have gone.
 	AwaitResumed func(context.Context)
-	// Abandon records that a request with an Idempotency-Key has failed, although an attempt before the given one may
-	// have taken effect.
-	Abandon func(ctx context.Context, account, key string, attempt []byte)
 	// PublicAddresses allows replies to reveal the HTTP addresses of nodes.
 	PublicAddresses bool
 }
@@ -198,43 +194,31 @@ func (x *Exchange) forward() bool {
 func (x *Exchange) send(node p2p.NodeID, unsettled bool) ([]byte, error) {
 	f, ctx := x.gateway.forwarder, x.Request.Context()
 	if x.reads() {
-		return f.Homes.Call(ctx, node, protoForward, x.asForwarded(unsettled), true)
+		return f.Homes.Call(ctx, node, protoForward, x.asForwarded(unsettled, nil), true)
 	}
 	if _, err := x.lease(ctx, 0); err != nil {
 		return nil, err
 	}
-	if x.store.Attempt == nil {
-		x.store.Attempt = append(binary.BigEndian.AppendUint64(nil, rand.Uint64()), 0)
-	}
-	message := x.asForwarded(unsettled)
-	revoke := f.leases.grant(x.store.Attempt)
-	x.store.Attempt[len(x.store.Attempt)-1]++ // for the next one, which may be on this node
+	attempt := binary.BigEndian.AppendUint64(nil, rand.Uint64())
+	message := x.asForwarded(unsettled, attempt)
+	revoke := f.leases.grant(attempt)
 	answer, err := f.Homes.Call(ctx, node, protoForward, message, false)
 	if left := revoke(); err != nil && !notBegun(err) {
-		x.lostAttempt = true
 		time.Sleep(left)
 	}
 	return answer, err
 }
 
-// abandonAttempts calls Cluster.Abandon if the request has failed after an attempt was lost.
-func (x *Exchange) abandonAttempts() {
-	key := x.Request.Header.Get(apitypes.HeaderIdempotency)
-	hasFailed := x.status < http.StatusOK || x.status >= http.StatusBadRequest
-	if x.lostAttempt && key != "" && hasFailed {
-		x.gateway.forwarder.Abandon(x.Request.Context(), x.account, key, x.store.Attempt)
-	}
-}
-
-func (x *Exchange) asForwarded(unsettled bool) []byte {
+// asForwarded encodes the request. attempt names the lease of a write.
+func (x *Exchange) asForwarded(unsettled bool, attempt []byte) []byte {
 	r := x.Request
 	var until int64
-	if x.store.Attempt != nil {
+	if attempt != nil {
 		until = x.gateway.forwarder.Now().Add(store.LeaseTime).UnixMicro()
 	}
 	message, _ := cbor.Marshal(forwardedRequest{ // the type of every field can be encoded
 		Method: r.Method, Target: r.URL.RequestURI(), Host: r.Host, Header: r.Header, Body: x.body, TLS: r.TLS != nil,
-		Origin: x.Origin(), Client: x.ClientAddress(), ID: x.ID(), Unsettled: unsettled, Attempt: x.store.Attempt, Until: until,
+		Origin: x.Origin(), Client: x.ClientAddress(), ID: x.ID(), Unsettled: unsettled, Attempt: attempt, Until: until,
 	})
 	return message
 }

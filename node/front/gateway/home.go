@@ -36,7 +36,7 @@ func (x *Exchange) preferHome() bool {
 	if home.ID == "" || owner || !x.forwardable() || !f.Homes.Healthy(home.ID) {
 		return false
 	}
-	answer, err := f.Homes.Try(x.Request.Context(), home.ID, protoForward, x.asForwarded(false))
+	answer, err := f.Homes.Try(x.Request.Context(), home.ID, protoForward, x.asForwarded(false, nil))
 	if err == nil && x.relay(answer) {
 		return true
 	}

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -237,13 +238,12 @@ func (s *Service) vetFor(ctx context.Context, author account, p social.Post, fre
 // Inspect returns a post regardless of its audience. It is for moderators.
 func (s *Service) Inspect(ctx context.Context, id string) (social.Post, error) {
 	return consistency.Confirm(ctx, func(ctx context.Context) (social.Post, error) {
-		views, err := s.load(ctx, []string{id})
-		switch {
-		case err != nil:
-			return social.Post{}, err
-		case views[0] == nil:
-			return social.Post{}, noPost(id)
-		}
-		return views[0].post, nil
+		return orMerged(ctx, s, id, func(id string) (social.Post, error) {
+			views, err := s.load(ctx, []string{id})
+			if err != nil || views[0] == nil {
+				return social.Post{}, cmp.Or(err, noPost(id))
+			}
+			return views[0].post, nil
+		})
 	})
 }

@@ -27,6 +27,9 @@ func (s *Service) ByID(ctx context.Context, viewer social.Identity, ids []string
 	if err != nil {
 		return nil, err
 	}
+	if err := s.addMerged(ctx, viewer, asked, seen); err != nil {
+		return nil, err
+	}
 	shown, err := s.show(ctx, viewer, seen)
 	return slices.DeleteFunc(shown, func(p *social.Post) bool { return p == nil }), err
 }

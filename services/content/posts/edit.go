@@ -56,7 +56,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 	}
 	p.Card = p.CurrentCard()
 	if patch.Sensitive != nil || patch.Poll != nil {
-		return s.Get(ctx, who, id) // a moderator's sensitive flag still applies, and votes may
+		return s.Get(ctx, who, p.ID) // a moderator's sensitive flag still applies, and votes may
 	}
 	return p, nil
 }

@@ -63,7 +63,10 @@ func (s *Service) resolveMention(ctx context.Context, pending store.Entry) error
 			p.Mentions = union(p.Mentions, []string{user})
 			err = s.vet(ctx, p, false)
 		}
-		if user == "" || slices.Contains([]social.Kind{social.NotFound, social.Forbidden, social.Invalid}, social.KindOf(err)) {
+		if user == "" || err == nil && p.ID != id { // the post that it was merged into has its own
+			return s.mark(tx, done)
+		}
+		if slices.Contains([]social.Kind{social.NotFound, social.Forbidden, social.Invalid}, social.KindOf(err)) {
 			return s.mark(tx, done)
 		}
 		if err != nil {

@@ -319,13 +319,24 @@ func (l lagging) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	return l.Rows.Get(ctx, k)
 }
 
+func TestAKeyMakesANewPostAfterTwoDays(t *testing.T) {
+	t.Parallel()
+	f, daily := newFixture(t), social.NewPost{Text: "good morning", Key: "k"}
+	first := f.post(t, f.ann, daily)
+	f.at.Add((schema.KeyLife + time.Hour).Milliseconds())
+	second, repeated := f.post(t, f.ann, daily), f.post(t, f.ann, daily)
+	if second.ID == first.ID || repeated.ID != second.ID {
+		t.Errorf("%s, then %s and %s", first.ID, second.ID, repeated.ID)
+	}
+}
+
 func TestOldKeysAreForgotten(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	for i := range 50 {
 		f.post(t, f.ann, social.NewPost{Text: "x", Key: fmt.Sprint("old", i)})
 	}
-	f.at.Add((72 * time.Hour).Milliseconds())
+	f.at.Add((schema.AttemptLife + time.Hour).Milliseconds())
 	const recent = 600
 	for i := range recent {
 		f.post(t, f.ann, social.NewPost{Text: "x", Key: fmt.Sprint("new", i)})

@@ -68,7 +68,7 @@ func (s *Service) SetQuotePolicy(ctx context.Context, who social.Identity, id st
 		case q == "":
 			return social.InvalidField("quote_policy", "is required: public, followers or nobody")
 		}
-		m := schema.Set(schema.Post(id))
+		m := schema.Set(schema.Post(p.ID))
 		if err := s.setQuotePolicy(&p, q, &m); err != nil {
 			return err
 		}
@@ -89,17 +89,18 @@ func (s *Service) setQuotePolicy(p *social.Post, q social.QuotePolicy, m *store.
 // RevokeQuote detaches a post by who from a post that quotes it, for good. It fails with NotFound
 // unless who can see such a quote.
 func (s *Service) RevokeQuote(ctx context.Context, who social.Identity, id, quote string) error {
-	if _, err := s.own(ctx, who, id); err != nil {
+	p, err := s.own(ctx, who, id)
+	if err != nil {
 		return err
 	}
 	v, err := s.confirmed(ctx, who, quote)
 	switch {
-	case social.KindOf(err) == social.NotFound, err == nil && v.post.Quote != id:
+	case social.KindOf(err) == social.NotFound, err == nil && v.post.Quote != p.ID:
 		return social.Errorf(social.NotFound, "the post has no quote %.40q", quote)
 	case err != nil:
 		return err
 	}
-	return s.DetachQuote(ctx, quote, id)
+	return s.DetachQuote(ctx, v.post.ID, p.ID)
 }
 
 // markDenied completes the viewer's marks of the visible posts in seen, which may be nil. It reads nothing

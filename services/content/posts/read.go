@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -73,14 +74,13 @@ func (s *Service) resolveOne(ctx context.Context, viewer social.Identity, id str
 	if _, ok := social.SlotOf(id); !ok {
 		return resolved{}, noPost(id)
 	}
-	seen, err := s.resolve(ctx, viewer, []string{id})
-	if err == nil && seen[0].view == nil {
-		err = noPost(id)
-	}
-	if err != nil {
-		return resolved{}, err
-	}
-	return seen[0], nil
+	return orMerged(ctx, s, id, func(id string) (resolved, error) {
+		seen, err := s.resolve(ctx, viewer, []string{id})
+		if err != nil || seen[0].view == nil {
+			return resolved{}, cmp.Or(err, noPost(id))
+		}
+		return seen[0], nil
+	})
 }
 
 // one returns the view of a post, or NotFound if it does not exist or the viewer may not
@@ -89,14 +89,13 @@ func (s *Service) one(ctx context.Context, viewer social.Identity, id string) (*
 	if _, ok := social.SlotOf(id); !ok {
 		return nil, noPost(id)
 	}
-	views, _, err := s.visible(ctx, viewer, []string{id})
-	if err != nil {
-		return nil, err
-	}
-	if views[0] == nil {
-		return nil, noPost(id)
-	}
-	return views[0], nil
+	return orMerged(ctx, s, id, func(id string) (*view, error) {
+		views, _, err := s.visible(ctx, viewer, []string{id})
+		if err != nil || views[0] == nil {
+			return nil, cmp.Or(err, noPost(id))
+		}
+		return views[0], nil
+	})
 }
 
 // visible returns the views of posts. A view is nil if the post does not exist, which

@@ -55,7 +55,8 @@ func (s *Service) SetReplyPolicy(ctx context.Context, who social.Identity, id st
 		if err := policy.Validate(); err != nil {
 			return err
 		}
-		return s.writePolicy(ctx, tx, p, schema.Set(schema.Post(id), schema.Text(schema.FieldReplyPolicy, string(policy.Limit()))))
+		m := schema.Set(schema.Post(p.ID), schema.Text(schema.FieldReplyPolicy, string(policy.Limit())))
+		return s.writePolicy(ctx, tx, p, m)
 	})
 }
 

@@ -57,6 +57,7 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 	}
 	defer s.watermarks.Begin(watermark.Writing).End() // after compose, which may wait for other servers
 	p = s.dated(p, n)
+	p.KeyHash = schema.KeyHash(who.User, n.Key)
 	return txn.Result(ctx, who.User, func(tx context.Context) (social.Post, error) {
 		p, err := s.attach(tx, who, p, n.Media)
 		if err == nil && check != nil {
@@ -261,7 +262,7 @@ func Removal(p social.Post) []store.Mutation {
 	if p.Pinned {
 		removal = append(removal, store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: store.Remove})
 	}
-	return append(removal, changeMedia(p.ID, p.Media, nil)...)
+	return slices.Concat(removal, schema.DeletedAttempt(p), changeMedia(p.ID, p.Media, nil))
 }
 
 // Unhiding returns the mutations that put back the row of a post that an action has hidden. They fail like those of

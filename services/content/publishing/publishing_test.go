@@ -70,11 +70,11 @@ func (w *fixture) Vet(_ context.Context, p social.Post, _ bool) error {
 
 func (w *fixture) Schedule(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.Job, error) {
 	n, err := w.posts.Check(ctx, who, n, at)
-	return social.Job{Payload: schema.Document(schema.PendingPost(n))}, err
+	return social.Job{ID: n.Text, Payload: schema.Document(schema.PendingPost(n))}, err
 }
 
 func (w *fixture) Hold(_ context.Context, _ social.Identity, n social.NewPost) (social.Job, error) {
-	return social.Job{Payload: schema.Document(schema.PendingPost(n))}, nil
+	return social.Job{ID: n.Text, Payload: schema.Document(schema.PendingPost(n))}, nil
 }
 
 func (w *fixture) Report(_ context.Context, _ social.Identity, n social.NewReport) (social.Report, error) {

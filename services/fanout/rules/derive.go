@@ -105,8 +105,6 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.postedArrived(ctx, k, row)
 	case schema.FamilyAuthorPost:
 		return d.post(ctx, owner, other, row)
-	case schema.FamilyIdempotency:
-		return d.removeUnanswered(ctx, k, row)
 	case schema.FamilyReposted:
 		return d.reposted(ctx, k, row)
 	case schema.FamilyPrivatelyReposted:

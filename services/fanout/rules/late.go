@@ -43,6 +43,13 @@ func (d *derivation) removeIfLate(ctx context.Context, k store.Key) (row crdt.Ro
 			return row, false, err
 		}
 		e := store.Entry{Key: k, Row: row}
+		if parent.Family == schema.FamilyPost {
+			if to, err := d.mergedInto(consistency.Everyone(d.reads), parent.Sort); err != nil {
+				return row, false, err
+			} else if to != "" {
+				return row, true, d.move(ctx, to, e)
+			}
+		}
 		if err := d.tellOfDeletion(ctx, e); err != nil {
 			return row, false, err
 		}

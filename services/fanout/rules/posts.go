@@ -182,7 +182,27 @@ func (d *derivation) removePostChildren(ctx context.Context, id string, sources 
 		if schema.KindOf(family).IsSource() != sources {
 			continue
 		}
-		if err := d.each(family, schema.Post(id), func(e store.Entry) error { return d.removeCascading(ctx, e) }); err != nil {
+		err := d.pages(family, schema.Post(id), func(page []store.Entry) error { return d.removeUnder(ctx, id, page) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeUnder removes rows under a deleted post, or moves them if it was merged.
+func (d *derivation) removeUnder(ctx context.Context, id string, rows []store.Entry) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	to, err := d.mergedInto(d.reads, id)
+	if err != nil {
+		return err
+	} else if to != "" {
+		return d.move(ctx, to, rows...)
+	}
+	for _, e := range rows {
+		if err := d.removeCascading(ctx, e); err != nil {
 			return err
 		}
 	}
@@ -198,7 +218,8 @@ func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) er
 		if birth.Dot == first.Dot {
 			continue
 		}
-		if err := d.add(ctx, schema.PostRemoval(user, string(birth.Value))...); err != nil {
+		formerID := present(schema.FormerID(string(first.Value), string(birth.Value)), true)
+		if err := d.add(ctx, append(schema.PostRemoval(user, string(birth.Value)), formerID)...); err != nil {
 			return err
 		}
 	}

@@ -128,9 +128,12 @@ var (
 		Origin: source, Lifetime: withAccount, Handler: leader,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
 	FieldRepeated = field(Field{Number: 1, Name: "request repeated"}, FamilyIdempotency)
-	FieldAttempt  = field(Field{Number: 2, Name: "attempt"}, FamilyIdempotency) // store.Request.Attempt
-	// The ids of posts that no client was told of.
-	FieldUnanswered = field(Field{Number: 3, Name: "unanswered"}, FamilyIdempotency)
+	_             = field(Field{Number: 2, Name: "attempt"}, FamilyIdempotency)    // only in old rows
+	_             = field(Field{Number: 3, Name: "unanswered"}, FamilyIdempotency) // only in old rows
+	// The key is that of a post, so the row is kept for AttemptLife.
+	FieldOfPost = field(Field{Number: 4, Name: "of a post", Feature: mergedAttempts}, FamilyIdempotency)
+	// The ID of an attempt that was deleted.
+	FieldDeletedAttempt = field(Field{Number: 5, Name: "deleted attempt", Feature: mergedAttempts}, FamilyIdempotency)
 
 	FamilyReach = family(Kind{Number: 19, Name: "changes of visibility", Key: Parts{userID("user"), label("what")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Essential: true,

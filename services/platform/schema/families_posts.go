@@ -35,7 +35,7 @@ var (
 	FieldPreview       = field(Field{Number: 57, Name: "link preview"}, FamilyPost)     // see FetchedPreview
 	FieldMediaDetails  = field(Field{Number: 59, Name: "details of media"}, FamilyPost) // of each file, what FieldMedia has no place for
 	FieldLocalOnly     = field(Field{Number: 71, Name: "local-only"}, FamilyPost, FamilyAuthorPost)
-	FieldLateParent    = field(Field{Number: 72, Name: "late parent"}, FamilyPost)   // its parent, if that arrived later
+	FieldLateParent    = field(Field{Number: 72, Name: "late parent"}, FamilyPost)   // its parent, if that arrived later or was merged
 	FieldLateNames     = field(Field{Number: 73, Name: "late mentions"}, FamilyPost) // the accounts of names and addresses that were resolved later
 	FieldQuoteApproval = field(Field{Number: 74, Name: "approval of the quote"}, FamilyPost)
 	FieldAmended       = field(Field{Number: 77, Name: "amended at"}, FamilyPost) // see Amend
@@ -51,6 +51,8 @@ var (
 	FieldFirstWritten = field(Field{Number: 122, Name: "first written at"}, FamilyPost)
 	// A social.Data.
 	FieldData = field(Field{Number: 130, Name: "data"}, FamilyPost, FamilyUser)
+	// The social.Post.KeyHash.
+	FieldKeyHash = field(Field{Number: 131, Name: "idempotency key", Feature: mergedAttempts}, FamilyPost)
 
 	// Its fields list what is derived from the post, because the row outlives the post.
 	FamilyAuthorPost = family(Kind{Number: 7, Name: "posts of the author", Key: Parts{userID("user"), postID("post")},
@@ -98,6 +100,17 @@ var (
 	FamilyUncounted = family(Kind{Number: 28, Name: "uncounted replies", Key: Parts{postID("post"), postID("reply")},
 		Origin: causedBy(FamilyAuthorPost), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published,
 		Restore: Restore{Phase: PhaseActions, Received: true}})
+)
+
+var mergedAttempts = feature(Feature{Name: "merging posts with the same idempotency key", Version: 7, Before: written})
+
+// The IDs of the attempts that were merged into a post, and the way from such an ID to the post. See Reconcile.
+var (
+	FamilyFormerID = family(Kind{Number: 219, Name: "former IDs", Key: Parts{postID("post"), label("attempt")},
+		Origin: source, Lifetime: withPost, Handler: leader, Feature: mergedAttempts,
+		Export: notExported(inParent), Restore: Restore{Phase: PhaseActions}, Feed: notFed(inParent), Access: Neutral})
+	FamilyMergedInto = family(Kind{Number: 218, Name: "merged attempts", Key: Parts{label("attempt"), postID("post")},
+		Origin: reverseOf(FamilyFormerID), Lifetime: withPost, Handler: leader, Feature: mergedAttempts})
 )
 
 // Users' actions on posts.

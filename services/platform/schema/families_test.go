@@ -131,6 +131,7 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 		schema.Alias(user, "a@b.example"): {Slot: schema.AliasesOf("a@b.example", 1).Slot, Family: schema.FamilyAliasOf, Sort: schema.AliasesOf("a@b.example", 1).Prefix + user},
 		crossFollow:                       {Slot: schema.Of(schema.FamilyServerFollow, server, "", false, 1).Slot, Family: schema.FamilyServerFollow, Sort: server + "/" + user + "/" + other},
 		schema.UsedIP(user, "::/64"):      {Slot: store.Slot(social.NameSlot("::/64")), Family: schema.FamilyIPUser, Sort: schema.AddressID("::/64") + "/" + user},
+		schema.FormerID(user, other):      {Slot: 9, Family: schema.FamilyMergedInto, Sort: other + "/" + user},
 		schema.Role(user):                 {Family: schema.FamilyStaff, Sort: social.Operators + "/" + user},
 		schema.Identity(user, other):      {Slot: 9, Family: schema.FamilyIdentified, Sort: other + "/" + user},
 		schema.SignUpSent(user, other):    {Slot: 9, Family: schema.FamilySignUpReceived, Sort: other + "/" + user},

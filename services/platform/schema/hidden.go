@@ -26,20 +26,29 @@ type Hidden struct {
 func Hide(author, post, action string, row crdt.Row) ([]store.Mutation, error) {
 	value, err := birthValue(row)
 	h := Hidden{Action: action, Value: value, Fields: fieldValues{}}
-	edit, isEdited := row.Field(FieldEdit)
-	for _, f := range row.Fields {
-		current, _ := row.Field(f.ID)
-		describesText := f.ID == FieldEditMentions || f.ID == FieldNamed || f.ID == FieldMarkup
-		// Written back together with the edit, an outdated one would pass for valid.
-		if isOutdated := describesText && isEdited && current.Dot != edit.Dot; !isOutdated {
-			h.Fields[f.ID] = current.Value
-		}
+	for _, f := range currentFields(row) {
+		h.Fields[f.ID] = f.Value
 	}
 	h.Fields[FieldFirstWritten] = binary.BigEndian.AppendUint64(nil, uint64(WrittenAt(row, row)))
 	return []store.Mutation{
 		{Key: HiddenPost(post), Op: store.Put, Value: Document(h)},
 		{Key: CaseEntry(author, action, post), Op: store.Put, Value: Document(Case{})},
 	}, err
+}
+
+// currentFields returns the fields of a post row that can be written elsewhere in one write. It leaves out those that
+// describe an earlier text, which would then pass for valid.
+func currentFields(post crdt.Row) (fields []crdt.Field) {
+	edit, isEdited := post.Field(FieldEdit)
+	for _, f := range post.Fields {
+		current, _ := post.Field(f.ID)
+		describesText := f.ID == FieldEditMentions || f.ID == FieldNamed || f.ID == FieldMarkup
+		isOutdated := describesText && isEdited && f.Dot != edit.Dot
+		if f.Dot == current.Dot && f.Birth == current.Birth && !isOutdated {
+			fields = append(fields, f)
+		}
+	}
+	return fields
 }
 
 // WrittenAt returns when a row was first written that was created together with a post, or is the post's own. Showing a

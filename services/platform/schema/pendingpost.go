@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -15,6 +16,8 @@ type pendingPost struct {
 	Names map[string]string `json:"names,omitempty"`
 
 	PollDuration time.Duration `json:"poll_duration,omitempty"`
+	// KeyHash is set for a held post, which has a job for each attempt.
+	KeyHash string `json:"key_hash,omitempty"`
 }
 
 // PendingPost returns the payload of a job that keeps a scheduled or held post, to be encoded as JSON.
@@ -26,13 +29,21 @@ func PendingPost(n social.NewPost) any {
 	return p
 }
 
-// DecodePendingPost reads the payload of such a job.
+// HeldPost is PendingPost for a held post of a user.
+func HeldPost(user string, n social.NewPost) any {
+	p := PendingPost(n).(pendingPost)
+	p.KeyHash = KeyHash(user, n.Key)
+	return p
+}
+
+// DecodePendingPost reads the payload of such a job. The post has a key that no client can send, so that it is
+// published once.
 func DecodePendingPost(jobID string, payload []byte) (social.NewPost, error) {
 	var p pendingPost
 	if err := json.Unmarshal(payload, &p); err != nil {
 		return social.NewPost{}, fmt.Errorf("job %s: %w", jobID, err)
 	}
-	p.NewPost.Host, p.NewPost.Names = p.Host, p.Names
+	p.NewPost.Host, p.NewPost.Names, p.Key = p.Host, p.Names, "\x00"+cmp.Or(p.KeyHash, jobID)
 	if p.Poll != nil {
 		p.Poll.Duration = p.PollDuration
 	}

@@ -15,7 +15,22 @@ func TestPendingPostKeepsItsHostAndMentions(t *testing.T) {
 	if got, err := social.JSON(schema.PendingPost(n)); err != nil || string(got) != stored {
 		t.Errorf("encoded as %s, %v; want %s", got, err, stored)
 	}
+	n.Key = "\x00job"
 	if got, err := schema.DecodePendingPost("job", []byte(stored)); err != nil || !reflect.DeepEqual(got, n) {
 		t.Errorf("decoded as %+v, %v; want %+v", got, err, n)
+	}
+}
+
+func TestTheHeldAttemptsOfOneRequestArePublishedUnderOneKey(t *testing.T) {
+	t.Parallel()
+	keyOf := func(job, key string) string {
+		n, err := schema.DecodePendingPost(job, schema.Document(schema.HeldPost("user", social.NewPost{Key: key})))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return n.Key
+	}
+	if keyOf("a", "k") != keyOf("b", "k") || keyOf("a", "k") == keyOf("b", "l") || keyOf("a", "") == keyOf("b", "") {
+		t.Error("the keys of jobs are not equal exactly if those of their requests are")
 	}
 }

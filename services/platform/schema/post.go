@@ -412,7 +412,7 @@ func Extras(p social.Post) (fields []store.FieldValue) {
 		Flag(FieldUnlisted, p.Visibility == social.Unlisted), Text(FieldLanguage, p.Language),
 		Text(FieldQuotePolicy, string(p.QuotePolicy)), Flag(FieldLocalOnly, p.LocalOnly),
 		Text(FieldInGroup, p.Group), Flag(FieldMissingParent, p.MissingParent), Text(FieldReplyPolicy, string(p.ReplyPolicy)),
-		Text(FieldData, string(p.Data)),
+		Text(FieldData, string(p.Data)), Text(FieldKeyHash, p.KeyHash),
 	} {
 		if len(f.Value) > 0 {
 			fields = append(fields, f)
@@ -428,10 +428,10 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 	p.ContentWarning, p.Quote, p.Pinned = TextOf(row, FieldWarning), TextOf(row, FieldQuote), IsSet(row, FieldPinned)
 	p.Sensitive, p.Language = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked), TextOf(row, FieldLanguage)
 	p.QuotePolicy, p.ReplyPolicy = social.QuotePolicy(TextOf(row, FieldQuotePolicy)), social.ReplyPolicy(TextOf(row, FieldReplyPolicy))
-	p.LocalOnly, p.QuoteApproval, p.ReplyTo = IsSet(row, FieldLocalOnly), TextOf(row, FieldQuoteApproval), cmp.Or(p.ReplyTo, TextOf(row, FieldLateParent))
+	p.LocalOnly, p.QuoteApproval, p.ReplyTo = IsSet(row, FieldLocalOnly), TextOf(row, FieldQuoteApproval), cmp.Or(TextOf(row, FieldLateParent), p.ReplyTo)
 	p.Group, p.MissingParent = TextOf(row, FieldInGroup), p.ReplyTo == "" && IsSet(row, FieldMissingParent)
 	p.CreatedAt = cmp.Or(TimeOf(row, FieldPublished), p.CreatedAt)
-	p.Data = social.Data(TextOf(row, FieldData))
+	p.Data, p.KeyHash = social.Data(TextOf(row, FieldData)), TextOf(row, FieldKeyHash)
 	if p.Origin, err = decodeOrigin(row); err != nil {
 		return fmt.Errorf("origin of post %s: %w", p.ID, err)
 	}

@@ -81,26 +81,6 @@ func Idempotency(user, key string) store.Key {
 	return pair(FamilyIdempotency, user, base64.RawURLEncoding.EncodeToString(sum[:16]))
 }
 
-// A request that has failed leaves a row beside that of its idempotency key, which it may be unable to reach.
-const failureSeparator = "."
-
-// FailedRequest is the key of such a row, given that of the idempotency key.
-func FailedRequest(key store.Key, id string) store.Key {
-	key.Sort += failureSeparator + id
-	return key
-}
-
-// FailedRequests selects those rows.
-func FailedRequests(key store.Key, limit int) store.Range {
-	return store.Range{Slot: key.Slot, Family: key.Family, Prefix: key.Sort + failureSeparator, Limit: limit}
-}
-
-// IdempotencyOf is the inverse of FailedRequest. It returns the key of an idempotency key unchanged.
-func IdempotencyOf(k store.Key) store.Key {
-	k.Sort, _, _ = strings.Cut(k.Sort, failureSeparator)
-	return k
-}
-
 // Revoked is the key that marks a token as logged out by its user.
 func Revoked(user, token string) store.Key { return pair(FamilyRevoked, user, token) }
 

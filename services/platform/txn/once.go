@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strconv"
 	"time"
 
 	"grapevine/crdt"
@@ -14,19 +13,18 @@ import (
 	"grapevine/store"
 )
 
-// A key is remembered for at least keyLife. On average, one in sweepOdds writes with a key scans up
+// A key is remembered for at least schema.KeyLife. On average, one in sweepOdds writes with a key scans up
 // to sweepRows stored keys from a random position, and removes the expired ones. This can remove
 // keys faster than they are added.
 const (
-	keyLife   = 48 * time.Hour
 	sweepOdds = 16
 	sweepRows = 64
 )
 
 // Once makes a user's action happen only once per Idempotency-Key. The key's row is in the user's
 // slot, and is written atomically with whatever the action creates there. If two nodes that could
-// not reach each other accepted the same key, both results are kept, unless one is a post
-// that is known to be unanswered. Fan-out removes that.
+// not reach each other accepted the same key, both results are kept, except for posts and messages:
+// see schema.ClusterVersion.Reconcile.
 type Once struct {
 	Rows  store.Rows
 	Now   func() time.Time
@@ -53,65 +51,33 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 	if err := CheckKey(o.Key); err != nil {
 		return none, err
 	}
-	made, unanswered, err := attempt(ctx, o, act)
-	if err != nil && !errors.Is(err, store.ErrDurability) && !errors.Is(err, store.ErrUncertain) {
-		switch id, unread := o.repeat(ctx); {
-		case unread == nil:
-			return conflictIfDeleted(find(ctx, id))
-		case !errors.Is(unread, store.ErrNotFound): // the failure may be only because the action has happened
-			made, err = none, fmt.Errorf("look up an idempotency key: %w", unread)
+	remember := func(w *store.Write, id string) error { return o.remember(ctx, w, id) }
+	for isRetry := false; ; isRetry = true {
+		made, err := act(remember)
+		if errors.Is(err, store.ErrUncertain) && !errors.Is(err, store.ErrAbandoned) && o.isOfPost() && !isRetry {
+			continue // if both attempts are stored, they are merged
+		}
+		if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrUncertain) {
+			return made, err
+		}
+		used, unread := o.repeat(ctx)
+		switch last, _ := used.Last(); {
+		case errors.Is(unread, store.ErrNotFound):
+			return made, err
+		case unread != nil: // the failure may be only because the action has happened
+			return none, fmt.Errorf("look up an idempotency key: %w", unread)
+		case !o.isOfPost() || isRetry || o.Now().Sub(usedAt(last)) <= schema.KeyLife:
+			return conflictIfDeleted(find(ctx, string(last.Value)))
+		}
+		// The row of a post outlasts its key, which now stands for a new request.
+		expiry := store.Write{Mutations: []store.Mutation{schema.RemoveAsRead(o.Row(), used)}}
+		if _, err := o.Rows.Write(ctx, expiry); err != nil {
+			return none, fmt.Errorf("remove an expired idempotency key: %w", err)
 		}
 	}
-	if err != nil && unanswered != "" {
-		o.recordFailure(ctx, schema.Text(schema.FieldUnanswered, unanswered))
-	}
-	return made, err
 }
 
-// markTime limits the write that marks a post as unanswered.
-const markTime = 5 * time.Second
-
-// attempt calls act. For a client's post it tries again if the coordinator is lost, and returns the ids that may be
-// stored although the client will not learn them.
-func attempt[T any](ctx context.Context, o Once, act func(Remember) (T, error)) (made T, unanswered string, err error) {
-	var last string
-	remember := func(w *store.Write, id string) error {
-		last = id
-		return o.remember(ctx, w, id, unanswered)
-	}
-	made, err = act(remember)
-	lease := store.LeaseOf(ctx)
-	if o.Scope != "" || lease == nil {
-		return made, "", err
-	}
-	if errors.Is(err, store.ErrUncertain) && !errors.Is(err, store.ErrAbandoned) {
-		unanswered, last = last, ""
-		made, err = act(remember)
-	}
-	mayBeStored := err == nil || errors.Is(err, store.ErrUncertain)
-	if err == nil {
-		_, err = lease(ctx, 0)
-	}
-	if err != nil && mayBeStored {
-		unanswered += last
-	}
-	return made, unanswered, err
-}
-
-// AbandonAttempts records that the client got no response from the attempts of a forwarded post that came before one.
-func (o Once) AbandonAttempts(ctx context.Context, before []byte) {
-	o.recordFailure(ctx, store.FieldValue{ID: schema.FieldAttempt, Value: before})
-}
-
-// recordFailure writes a field that says which posts are unanswered. If that fails, they stay beside their retry.
-func (o Once) recordFailure(ctx context.Context, which store.FieldValue) {
-	ctx = store.WithRequest(store.WithLease(context.WithoutCancel(ctx), nil), nil)
-	ctx, cancel := context.WithTimeout(ctx, markTime)
-	defer cancel()
-	row := schema.FailedRequest(o.Row(), strconv.FormatUint(rand.Uint64(), 36))
-	mark := store.Mutation{Key: row, Op: store.Put, Fields: []store.FieldValue{which}}
-	_, _ = o.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{mark}})
-}
+func (o Once) isOfPost() bool { return o.Scope == "" }
 
 // conflictIfDeleted returns the result found for a key. It turns NotFound into a Conflict that says
 // the object was deleted.
@@ -142,14 +108,11 @@ func (o Once) Row() store.Key {
 }
 
 // remember implements Remember.
-func (o Once) remember(ctx context.Context, w *store.Write, id, unanswered string) error {
+func (o Once) remember(ctx context.Context, w *store.Write, id string) error {
 	row := o.Row()
 	put := store.Mutation{Key: row, Op: store.Put, If: store.IfAbsent, Value: []byte(id)}
-	if r := store.RequestOf(ctx); r != nil && r.Attempt != nil {
-		put.Fields = append(put.Fields, store.FieldValue{ID: schema.FieldAttempt, Value: r.Attempt})
-	}
-	if unanswered != "" {
-		put.Fields = append(put.Fields, schema.Text(schema.FieldUnanswered, unanswered))
+	if o.isOfPost() {
+		put.Fields = []store.FieldValue{schema.Flag(schema.FieldOfPost, true)}
 	}
 	w.Mutations = append(w.Mutations, put)
 	if rand.N(sweepOdds) != 0 {
@@ -164,7 +127,11 @@ func (o Once) remember(ctx context.Context, w *store.Write, id, unanswered strin
 		return fmt.Errorf("read idempotency keys: %w", err)
 	}
 	for _, e := range near {
-		if last, ok := e.Row.Last(); ok && o.Now().Sub(usedAt(last)) > keyLife {
+		life := schema.KeyLife
+		if schema.IsSet(e.Row, schema.FieldOfPost) {
+			life = schema.AttemptLife
+		}
+		if last, ok := e.Row.Last(); ok && o.Now().Sub(usedAt(last)) > life {
 			w.Mutations = append(w.Mutations, store.Mutation{Key: e.Key, Op: store.Remove})
 		}
 	}
@@ -180,18 +147,17 @@ func usedAt(key crdt.Birth) time.Time {
 	return key.Time.Time()
 }
 
-// repeat returns the id of the object that was created with the key, or store.ErrNotFound. It turns a retried
+// repeat returns the row of the key, or store.ErrNotFound. It turns a retried
 // request into a write like the first one: it waits for as many copies as the client requested, and the
 // client's session then sees, on any node, what the first request created.
-func (o Once) repeat(ctx context.Context) (id string, _ error) {
+func (o Once) repeat(ctx context.Context) (crdt.Row, error) {
 	renewal := schema.Set(o.Row(), store.FieldValue{ID: schema.FieldRepeated, Value: []byte{1}})
 	if _, err := o.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{renewal}}); err != nil {
-		return "", err
+		return crdt.Row{}, err
 	}
 	rows, err := Get(ctx, o.Rows, o.Row())
 	if err != nil {
-		return "", err
+		return crdt.Row{}, err
 	}
-	last, _ := rows[0].Last()
-	return string(last.Value), nil
+	return rows[0], nil
 }

@@ -116,7 +116,6 @@ func (s *Service) Publish(ctx context.Context, who social.Identity, job social.L
 	if err != nil {
 		return nil, err
 	}
-	d.Key = "\x00" + job.ID // no client can send this key; a retry finds the first attempt's post
 	p, err := s.Posts.Create(ctx, who, d)
 	if errors.Is(err, social.ErrReview) {
 		held, err := s.Hold(ctx, who, d)

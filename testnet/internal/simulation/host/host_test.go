@@ -101,7 +101,7 @@ var mutations = []struct {
 	{"trust-system-clock", 50},
 	{"fail-partial-pages", 300},
 	{"skip-missed-changes", 600},
-	{"keep-unanswered", 600},
+	{"keep-attempts", 600},
 	{"drop-hint", 300},
 	{"ack-before-fsync", 300},
 	{"skip-stability", 300},

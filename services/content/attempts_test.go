@@ -1,0 +1,242 @@
+package content_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
+)
+
+// attempts is a cluster of three in which ada posts. Requests go without a session, and are content with one copy.
+type attempts struct {
+	*simcluster.Simulation
+	ada, bob, cyd *simcluster.Account
+}
+
+func withAttempts(t *testing.T, test func(attempts)) {
+	t.Helper()
+	t.Parallel()
+	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		test(attempts{s, s.SignUp(0, "ada"), s.SignUp(0, "bob"), s.SignUp(0, "cyd")})
+	})
+}
+
+// send makes a request with an Idempotency-Key, which may be empty, and returns the ID in the response.
+func (a attempts) send(want, node int, who *simcluster.Account, request, key, body string) string {
+	a.T.Helper()
+	method, path, _ := strings.Cut(request, " ")
+	header := []string{"Content-Type", "application/json", "Idempotency-Key", key}
+	var made struct{ ID string }
+	reply := a.Transfer(want, node, who, method, path+"?durability=1", []byte(body), header...)
+	_ = json.Unmarshal(reply.Body.Bytes(), &made) // not every response has a body
+	return made.ID
+}
+
+func (a attempts) attempt(node int, body string) string {
+	a.T.Helper()
+	return a.send(http.StatusCreated, node, a.ada, "POST /v1/posts", "k", body)
+}
+
+// read returns a post as bob sees it.
+func (a attempts) read(node int, id string) (p social.Post) {
+	a.T.Helper()
+	a.Expect(http.StatusOK, node, a.bob, "GET", "/v1/posts/"+id, nil, &p)
+	return p
+}
+
+// lose stores an attempt on node 0 alone, which then crashes.
+func (a attempts) lose(body string) string {
+	a.Split()
+	id := a.attempt(0, body)
+	a.Crash(0)
+	a.Net.Heal()
+	a.Settle()
+	return id
+}
+
+// neverHas restarts node 0, and checks that no other node has a post at any moment.
+func (a attempts) neverHas(id string) {
+	a.T.Helper()
+	a.Start(0)
+	for range 3000 {
+		for _, n := range a.Nodes[1:] {
+			rows, _ := n.Store().GetMany(a.T.Context(), []store.Key{schema.Post(id)})
+			if len(rows) > 0 && rows[0].Exists() {
+				a.T.Fatalf("%s has the post %s", n.Name, id)
+			}
+		}
+		time.Sleep(time.Millisecond)
+	}
+	a.Converge()
+	a.Settle()
+}
+
+func TestAnAttemptThatReturnsAfterTheDeletionIsNeverSeen(t *testing.T) {
+	for _, away := range []time.Duration{0, 6 * 7 * 24 * time.Hour} {
+		t.Run(fmt.Sprint("after ", away), func(t *testing.T) {
+			withAttempts(t, func(a attempts) {
+				const body = `{"text":"regretted, @bob #tag"}`
+				lost := a.lose(body)
+				a.send(http.StatusNoContent, 1, a.ada, "DELETE /v1/posts/"+a.attempt(1, body), "", "")
+				if away > 0 {
+					a.SkipTime(away)
+					a.ada, _ = a.LogIn(1, "ada", simcluster.Password)
+					a.bob, _ = a.LogIn(1, "bob", simcluster.Password)
+					for i := range 200 { // these remove expired keys
+						id := a.send(http.StatusCreated, 1, a.ada, "POST /v1/posts", fmt.Sprint(i), `{"text":"other"}`)
+						a.send(http.StatusNoContent, 1, a.ada, "DELETE /v1/posts/"+id, "", "")
+					}
+				}
+				a.Settle()
+				stream := a.Listen(1, a.bob, "public,notifications", "")
+				defer stream.Stop()
+				a.neverHas(lost)
+				for i := range a.Nodes {
+					a.Expect(http.StatusNotFound, i, a.bob, "GET", "/v1/posts/"+lost, nil, nil)
+					a.Reads(i, a.bob, "/v1/users/@ada/posts")
+					a.Reads(i, a.bob, "/v1/timelines/tags/tag")
+					a.Equal("[]", a.AppSees(i, a.bob, "/api/v1/notifications"))
+				}
+				a.Equal("[]", stream.Received())
+			})
+		})
+	}
+}
+
+func TestAnAttemptThatReturnsAfterAnEditDoesNotShowTheOldText(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		lost := a.lose(`{"text":"old"}`)
+		id := a.attempt(1, `{"text":"old"}`)
+		a.send(http.StatusOK, 1, a.ada, "PATCH /v1/posts/"+id, "", `{"text":"new"}`)
+		a.neverHas(lost)
+		for i := range a.Nodes {
+			a.Reads(i, a.bob, "/v1/users/@ada/posts", "new")
+			a.Equal(id, a.read(i, lost).ID)
+		}
+	})
+}
+
+func TestTheAttemptsOfBothSidesOfASplitBecomeOnePostWithAllThatWasDoneToThem(t *testing.T) {
+	picture := testenv.Must(os.ReadFile("media/pictures/testdata/moving.gif"))
+	withAttempts(t, func(a attempts) {
+		var file struct{ ID, URL string }
+		upload := a.Transfer(http.StatusCreated, 0, a.ada, "POST", "/v1/media", picture)
+		a.Succeeds(json.Unmarshal(upload.Body.Bytes(), &file))
+		heal, body := a.Split(), fmt.Sprintf(`{"text":"once","media":[%q]}`, file.ID)
+		first := a.attempt(0, body)
+		time.Sleep(time.Second)
+		second := a.attempt(1, body)
+		for node, id := range []string{first, second} {
+			fan := []*simcluster.Account{a.bob, a.cyd}[node]
+			a.send(http.StatusNoContent, node, fan, "PUT /v1/posts/"+id+"/like", "", "")
+			a.send(http.StatusNoContent, node, fan, "PUT /v1/posts/"+id+"/repost", "", "")
+			a.send(http.StatusNoContent, node, a.ada, "PUT /v1/posts/"+id+"/repost", "", "")
+			a.send(http.StatusCreated, node, fan, "POST /v1/posts", "", fmt.Sprintf(`{"text":"re %d","reply_to":%q}`, node, id))
+		}
+		a.send(http.StatusNoContent, 0, a.bob, "PUT /v1/posts/"+first+"/bookmark", "", "")
+		a.send(http.StatusCreated, 0, a.bob, "POST /v1/posts", "", fmt.Sprintf(`{"text":"look","quote":%q}`, first))
+		a.send(http.StatusOK, 0, a.ada, "PATCH /v1/posts/"+first, "", `{"text":"edited #tag"}`)
+		a.send(http.StatusNoContent, 0, a.ada, "PUT /v1/posts/"+first+"/pin", "", "")
+		heal()
+		a.Settle()
+
+		for i := range a.Nodes {
+			a.Counts(i, a.bob, first, social.PostCounts{Likes: 2, Reposts: 3, Replies: 2, Quotes: 1})
+			p := a.read(i, first)
+			a.Equal(second+" edited #tag true true true", p.ID, p.Text, p.Viewer.Liked, p.Viewer.Reposted, p.Viewer.Bookmarked)
+			a.Reads(i, a.bob, "/v1/timelines/tags/tag", "edited #tag")
+			a.Reads(i, a.bob, "/v1/users/@ada/pins", "edited #tag")
+			a.Reads(i, a.bob, "/v1/posts?ids="+first+","+second, "edited #tag")
+			a.Reads(i, a.bob, "/v1/posts/"+first+"/history", "edited #tag", "once")
+			a.Equal("2", len(a.AppSees(i, a.bob, "/api/v1/accounts/"+a.ada.ID+"/statuses"))) // with her repost
+			a.Equal("7", len(a.AppSees(i, a.ada, "/api/v1/notifications")))
+			var thread social.Thread[social.Post]
+			a.Expect(http.StatusOK, i, a.bob, "GET", "/v1/posts/"+first+"/thread", nil, &thread)
+			a.Equal("2 "+second, len(thread.Descendants), thread.Descendants[0].ReplyTo)
+			a.Transfer(http.StatusOK, i, a.bob, "GET", file.URL, nil)
+		}
+
+		a.send(http.StatusOK, 2, a.bob, "POST /api/v1/statuses/"+first+"/unfavourite", "", "")
+		a.send(http.StatusOK, 2, a.bob, "POST /api/v1/statuses", "", fmt.Sprintf(`{"status":"re","in_reply_to_id":%q}`, first))
+		a.send(http.StatusOK, 2, a.ada, "PATCH /v1/posts/"+first, "", `{"text":"again"}`)
+		a.Counts(2, a.bob, second, social.PostCounts{Likes: 1, Reposts: 3, Replies: 3, Quotes: 1})
+		a.Equal("again", a.read(2, second).Text)
+		a.send(http.StatusOK, 2, a.ada, "DELETE /api/v1/statuses/"+first, "", "")
+		a.Settle()
+		for _, id := range []string{first, second} {
+			a.Expect(http.StatusNotFound, 0, a.bob, "GET", "/v1/posts/"+id, nil, nil)
+		}
+		a.Transfer(http.StatusNotFound, 0, a.bob, "GET", file.URL, nil)
+		a.Eventually("the former ID is removed", func() error {
+			if found := testenv.Must(a.Nodes[0].Store().Scan(t.Context(), schema.MergedInto(first))); len(found) > 0 {
+				return fmt.Errorf("there is %v", found[0].Key)
+			}
+			return nil
+		})
+	})
+}
+
+func TestWhatIsDoneToAnAttemptOnANodeThatHasNotHeardOfTheMergeIsKept(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		isolate := func(i int) {
+			a.Net.Partition([]p2p.NodeID{a.Nodes[i].Name}, []p2p.NodeID{a.Nodes[(i+1)%3].Name, a.Nodes[(i+2)%3].Name})
+		}
+		a.Settle()
+		isolate(2)
+		a.Settle()
+		first := a.attempt(0, `{"text":"old"}`)
+		a.Settle()
+		second := a.attempt(2, `{"text":"old"}`)
+		a.Net.Heal()
+		isolate(0)
+		a.Settle()
+		a.Equal(second, a.read(1, first).ID)
+		a.send(http.StatusOK, 0, a.ada, "PATCH /v1/posts/"+first, "", `{"text":"new"}`)
+		a.send(http.StatusNoContent, 0, a.bob, "PUT /v1/posts/"+first+"/like", "", "")
+		a.Net.Heal()
+		a.Converge()
+		a.Settle()
+		a.Reads(1, a.bob, "/v1/users/@ada/posts", "new")
+		a.Counts(1, a.bob, second, social.PostCounts{Likes: 1})
+	})
+}
+
+func TestDeletingEitherAttemptDuringASplitDeletesBoth(t *testing.T) {
+	for deleted := range 2 {
+		t.Run(fmt.Sprint("attempt ", deleted), func(t *testing.T) {
+			withAttempts(t, func(a attempts) {
+				heal := a.Split()
+				ids := []string{a.attempt(0, `{"text":"once"}`), a.attempt(1, `{"text":"once"}`)}
+				a.send(http.StatusNoContent, deleted, a.ada, "DELETE /v1/posts/"+ids[deleted], "", "")
+				heal()
+				for i := range a.Nodes {
+					a.Reads(i, a.bob, "/v1/users/@ada/posts")
+				}
+				a.send(http.StatusConflict, 2, a.ada, "POST /v1/posts", "k", `{"text":"once"}`)
+			})
+		})
+	}
+}
+
+func TestAMessageThatBothSidesOfASplitAcceptStaysOnce(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		heal := a.Split()
+		for node := range 2 {
+			a.send(http.StatusAccepted, node, a.ada, "POST /v1/notifications", "k", `{"channel":"news","message":"once"}`)
+		}
+		heal()
+		var page social.Page[social.ChannelMessage]
+		a.Expect(http.StatusOK, 2, a.bob, "GET", "/v1/channels/news", nil, &page)
+		a.Equal("1", len(page.Items))
+	})
+}

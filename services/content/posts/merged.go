@@ -1,0 +1,80 @@
+package posts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A client or another server may know a post by the ID of an attempt that was merged into it. Such an ID is looked up
+// only after it has named no post, and never for a list, which has the post under its own ID.
+
+// maxMerges is the maximum number of merges that lead from an ID to its post.
+const maxMerges = 8
+
+// MergedInto returns the post into which an attempt was merged, or "".
+func (s *Service) MergedInto(ctx context.Context, id string) (string, error) {
+	if _, isID := social.SlotOf(id); !isID {
+		return "", nil
+	}
+	found, err := s.rows.Scan(ctx, schema.MergedInto(id))
+	if err != nil {
+		return "", fmt.Errorf("read what became of post %s: %w", id, err)
+	}
+	if len(found) == 0 {
+		return "", nil
+	}
+	return schema.Other(found[0].Key), nil
+}
+
+// orMerged calls read with an ID and, while that returns NotFound, with the post into which it was merged.
+func orMerged[T any](ctx context.Context, s *Service, id string, read func(id string) (T, error)) (none T, _ error) {
+	current := id
+	for range maxMerges {
+		found, err := read(current)
+		if social.KindOf(err) != social.NotFound {
+			return found, err
+		}
+		if current, err = s.MergedInto(ctx, current); err != nil {
+			return none, err
+		} else if current == "" {
+			break
+		}
+	}
+	return none, noPost(id)
+}
+
+// addMerged fills the places in seen whose IDs were merged into a post that it lacks.
+func (s *Service) addMerged(ctx context.Context, viewer social.Identity, ids []string, seen []resolved) error {
+	var ranges []store.Range
+	var places []int
+	for i, v := range seen {
+		if v.view == nil {
+			ranges, places = append(ranges, schema.MergedInto(ids[i])), append(places, i)
+		}
+	}
+	if len(ranges) == 0 {
+		return nil
+	}
+	found, err := s.rows.ScanMany(ctx, ranges...)
+	if err != nil {
+		return fmt.Errorf("read what became of %d posts: %w", len(ranges), err)
+	}
+	for i, merged := range found {
+		if len(merged) == 0 {
+			continue
+		}
+		post, err := s.resolveOne(ctx, viewer, schema.Other(merged[0].Key))
+		isSame := func(v resolved) bool { return v.view != nil && v.post.ID == post.post.ID }
+		if err == nil && !slices.ContainsFunc(seen, isSame) {
+			seen[places[i]] = post
+		} else if err != nil && social.KindOf(err) != social.NotFound {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,45 @@
+package federation_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/social"
+)
+
+func TestTheURIOfAMergedAttemptKeepsWorking(t *testing.T) {
+	t.Parallel()
+	layout{Nodes: 3, Copies: 3}.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
+		m.followedBy(ada, zoe)
+		m.Net.Cut(m.Nodes[0].Name, m.Nodes[1].Name)
+		m.Net.Cut(m.Nodes[0].Name, m.Nodes[2].Name)
+		var attempts [2]social.Post
+		for node := range attempts {
+			time.Sleep(10 * time.Second)
+			reply := m.Transfer(http.StatusCreated, node, ada, "POST", "/v1/posts?durability=1", []byte(`{"text":"once"}`),
+				"Content-Type", "application/json", "Idempotency-Key", "k")
+			m.must(json.Unmarshal(reply.Body.Bytes(), &attempts[node]))
+		}
+		former, kept := m.note(attempts[0].ID), attempts[1].ID
+		early := zoe.Activity("Like", former)
+		m.deliver(zoe, early, 1)
+		m.Net.Heal()
+		m.idle()
+		if status, document := m.fetch(2, zoe, former); status != http.StatusOK || !strings.Contains(document, m.note(kept)) {
+			t.Errorf("%s is %d %s", former, status, document)
+		}
+		m.Counts(1, nil, kept, social.PostCounts{Likes: 1})
+		m.deliver(zoe, zoe.Activity("Undo", early), 1)
+		repost := zoe.Activity("Announce", former)
+		repost["to"] = activitypub.Public
+		m.deliver(zoe, repost, 1)
+		m.idle()
+		m.Counts(1, nil, kept, social.PostCounts{Reposts: 1})
+	})
+}

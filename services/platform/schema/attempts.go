@@ -1,0 +1,172 @@
+package schema
+
+import (
+	"slices"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/store/fault"
+)
+
+// Nodes that do not reach each other can each store an attempt of one request. The attempts meet as births of the row
+// of their idempotency key, and one stays. See "One key, one post" in services/DESIGN.md.
+
+const (
+	// KeyLife is how long an idempotency key stands for the same request.
+	KeyLife = 48 * time.Hour
+	// AttemptLife is how long the row of a post's key is kept, for an attempt on a node that is away.
+	AttemptLife = 365 * 24 * time.Hour
+)
+
+// KeyHash returns the social.Post.KeyHash for an idempotency key, which may be empty.
+func KeyHash(user, key string) string {
+	if key == "" {
+		return ""
+	}
+	return Other(Idempotency(user, key))
+}
+
+// DeletedAttempt returns the mutations, if any, that make the deletion of a post hold for its other attempts.
+func DeletedAttempt(p social.Post) []store.Mutation {
+	if p.KeyHash == "" {
+		return nil
+	}
+	key, deleted := pair(FamilyIdempotency, p.Author, p.KeyHash), Text(FieldDeletedAttempt, p.ID)
+	return []store.Mutation{{Key: key, Op: store.Update, Fields: []store.FieldValue{deleted}}}
+}
+
+// FormerID is the key that records that an attempt was merged into a post.
+func FormerID(post, attempt string) store.Key { return pair(FamilyFormerID, post, attempt) }
+
+// MergedInto selects the row whose second half is the post into which an attempt was merged, if it was.
+func MergedInto(attempt string) store.Range { return Of(FamilyMergedInto, attempt, "", true, 1) }
+
+// Reconcile is the replica.Config.Reconcile that leaves one attempt of a post or of a message in a channel. It
+// returns the mutations that end one of the others.
+func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.Row) []store.Mutation {
+	key := changed
+	if changed.Key.Family == FamilyPost && IsSet(changed.Row, FieldKeyHash) { // it can arrive after the row of its key
+		var rec postRecord
+		if value, err := birthValue(changed.Row); err == nil && decode(value, &rec, &rec.Version, postVersion) == nil {
+			key.Key = pair(FamilyIdempotency, rec.Author, TextOf(changed.Row, FieldKeyHash))
+			key.Row = get(key.Key)
+		}
+	}
+	if key.Key.Family != FamilyIdempotency || len(key.Row.Births) < 2 || fault.KeepAttempts.IsOn() {
+		return nil
+	}
+	author, ids := First(key.Key), attemptsIn(key)
+	stays, isDeleted := keptAttempt(key.Row, ids)
+	for _, id := range ids {
+		if id == stays {
+			continue
+		}
+		if message := get(Published(author, id)); message.Exists() && !IsGone(message) {
+			return []store.Mutation{Gone(Published(author, id))}
+		}
+		other, unread := attemptOf(id, get)
+		kept, missing := attemptOf(stays, get)
+		switch {
+		case unread != nil:
+		case missing == nil && v.Enables(mergedAttempts):
+			return other.mergeInto(kept)
+		case missing != nil && isDeleted: // otherwise it is still on its way
+			return other.removal(stays, func(file string) bool { return get(PostMedia(stays, file)).Exists() })
+		}
+	}
+	return nil
+}
+
+// attemptsIn returns the IDs in the row of an idempotency key, ascending, without those from an earlier use of the key.
+func attemptsIn(key store.Entry) (ids []string) {
+	for _, b := range key.Row.Births {
+		if s, isID := social.SlotOf(string(b.Value)); isID && store.Slot(s) == key.Key.Slot {
+			ids = append(ids, string(b.Value))
+		}
+	}
+	slices.Sort(ids)
+	for len(ids) > 0 && social.TimeOf(ids[len(ids)-1]).Sub(social.TimeOf(ids[0])) > KeyLife {
+		ids = ids[1:]
+	}
+	return ids
+}
+
+// keptAttempt returns the attempt that decides what becomes of all: a deleted one, or else the latest. That is
+// usually the one whose response the client got.
+func keptAttempt(key crdt.Row, ids []string) (id string, isDeleted bool) {
+	for _, f := range key.Fields {
+		if f.ID == FieldDeletedAttempt && slices.Contains(ids, string(f.Value)) {
+			id = max(id, string(f.Value))
+		}
+	}
+	if id != "" || len(ids) == 0 {
+		return id, id != ""
+	}
+	return ids[len(ids)-1], false
+}
+
+// attempt is a post with its row.
+type attempt struct {
+	social.Post
+	row crdt.Row
+}
+
+func attemptOf(id string, get func(store.Key) crdt.Row) (a attempt, err error) {
+	if a.row = get(Post(id)); !a.row.Exists() {
+		return a, store.ErrNotFound
+	}
+	a.Post, err = DecodePost(id, a.row)
+	return a, err
+}
+
+// mergeInto returns the mutations that replace an attempt with another, which gets its later changes. Fan-out
+// moves the rows under it.
+func (a attempt) mergeInto(kept attempt) []store.Mutation {
+	former, reverse, _ := Pair(FormerID(kept.ID, a.ID))
+	ms := []store.Mutation{{Key: former, Op: store.Put}, {Key: reverse, Op: store.Put}}
+	changes, media := Set(Post(kept.ID)), kept.Media
+	for _, f := range currentFields(a.row) {
+		theirs, _ := kept.row.Field(f.ID)
+		if isChange := f.Dot != f.Birth; !isChange || theirs.Dot != theirs.Birth && theirs.Time >= f.Time {
+			continue
+		}
+		changes.Fields = append(changes.Fields, store.FieldValue{ID: f.ID, Value: f.Value})
+		switch f.ID {
+		case FieldMedia:
+			media = a.Media
+		case FieldPinned:
+			pin := store.Mutation{Key: Pinned(a.Author, kept.ID), Op: store.Remove}
+			if a.Pinned {
+				pin.Op = store.Put
+			}
+			ms = append(ms, pin)
+		}
+	}
+	shows := func(file string) bool {
+		return slices.ContainsFunc(media, func(m social.Media) bool { return m.ID == file })
+	}
+	for _, m := range kept.Media {
+		if !shows(m.ID) {
+			ms = append(ms, EndMedia(PostMedia(kept.ID, m.ID))...)
+		}
+	}
+	return slices.Concat(ms, []store.Mutation{changes}, a.removal(kept.ID, shows))
+}
+
+// removal returns the mutations that delete an attempt, and leave to another the files that this keeps.
+func (a attempt) removal(other string, keeps func(file string) bool) []store.Mutation {
+	unpin := store.Mutation{Key: Pinned(a.Author, a.ID), Op: store.Remove, OnlySeen: true}
+	ms := append(PostRemoval(a.Author, a.ID), unpin)
+	if a.Visibility != social.Public {
+		ms = append(ms, store.Mutation{Key: NeverPublic(a.ID), Op: store.Put})
+	}
+	for _, m := range a.Media {
+		if keeps(m.ID) {
+			ms = append(ms, store.Mutation{Key: PostMedia(a.ID, m.ID), Op: store.Remove})
+			ms = append(ms, UseMedia(PostMedia(other, m.ID))...)
+		}
+	}
+	return ms
+}
