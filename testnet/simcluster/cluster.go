@@ -253,6 +253,14 @@ func (c *Cluster) Eventually(what string, check func() error) {
 	c.T.Fatalf("never came about: %s: %v", what, err)
 }
 
+// AllowOneCopy stores the setting min-copies 1, so that a node that is cut off from all others accepts writes.
+func (c *Cluster) AllowOneCopy() {
+	c.T.Helper()
+	up := slices.IndexFunc(c.Nodes, func(n *Node) bool { return n.Up })
+	patch := map[string]any{"values": map[string]string{"min-copies": "1"}}
+	c.Expect(http.StatusOK, up, TheOperator(), http.MethodPatch, "/v1/cluster/settings", patch, nil)
+}
+
 // Settle lets enough virtual time pass for fan-out to complete.
 func (c *Cluster) Settle() { time.Sleep(15 * time.Second) }
 

@@ -217,7 +217,9 @@ func withRetry(ctx context.Context, do func() error) error {
 		switch {
 		case errors.Is(err, store.ErrOverloaded), errors.Is(err, context.DeadlineExceeded):
 			timeout = busyTimeout
-		case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrUncertain):
+		case errors.Is(err, store.ErrAlone): // the client should try another node
+		case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrUncertain),
+			errors.Is(err, store.ErrOneCopy):
 			timeout = retryTimeout
 		}
 		if time.Since(began) >= timeout || ctx.Err() != nil {
