@@ -87,6 +87,7 @@ func TestAResetDisablesAllAccessUntilTheOwnerEnablesIt(t *testing.T) {
 
 func TestAResetAlsoDisablesWhatTheOtherSideOfASplitCreatesLater(t *testing.T) {
 	simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+		w.AllowOneCopy()
 		thief, heal := w.As("ada", 0), w.Split()
 		resetPassword(w, 1)
 		w.Nodes[0].Ahead.Store(int64(time.Minute))

@@ -66,6 +66,7 @@ func TestOneRequestFindsTheAuthorsOfAPage(t *testing.T) {
 func TestProfileFieldsChangedDuringSplitMerge(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		ada := s.SignUp(0, "ada")
 		s.Converge()
 		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})
@@ -118,6 +119,7 @@ func TestRenamedAccountIsFoundOnlyByNewName(t *testing.T) {
 func TestEarlierNameClaimWinsAfterSplitAndLoserIsNotified(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		eve := s.SignUp(1, "eve")
 		s.Converge()
 		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})

@@ -81,6 +81,7 @@ func TestDeletedAccountsWritesAreRemovedAfterSplitHeals(t *testing.T) {
 
 // deleteDuringSplit deletes an account while it is still in use on a node that is cut off.
 func deleteDuringSplit(s *simcluster.Simulation, lone int) {
+	s.AllowOneCopy()
 	one, other := (lone+1)%3, (lone+2)%3
 	ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 	made := interact(s, 0, ada, 1, bob, "grapes")

@@ -13,6 +13,7 @@ import (
 func TestFeaturedHashtagsAndPrivacySettingsOfBothSidesOfASplitAreKept(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		ada := s.SignUp(0, "ada")
 		s.Expect(http.StatusNoContent, 0, ada, "PUT", "/v1/featured-tags/old", nil, nil)
 		s.Converge()

@@ -201,6 +201,7 @@ func TestBlockWinsOverFollowAfterSplit(t *testing.T) {
 // blockDuringSplit blocks an account on a node that is cut off while, on the other nodes, the two
 // accounts interact in ways that the block forbids.
 func blockDuringSplit(s *simcluster.Simulation, blocker int) {
+	s.AllowOneCopy()
 	one, other := (blocker+1)%3, (blocker+2)%3
 	ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 	s.Converge()

@@ -381,6 +381,7 @@ func (w club) signUpCutOff(node int, person client.SignOnResult, meanwhile func(
 	for _, n := range slices.Delete(slices.Clone(w.Nodes), node, node+1) {
 		others = append(others, n.Name)
 	}
+	w.AllowOneCopy()
 	w.Settle()
 	w.Net.Partition([]p2p.NodeID{w.Nodes[node].Name}, others)
 	w.Settle()

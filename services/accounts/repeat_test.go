@@ -26,6 +26,7 @@ func TestARepeatWinsOverARemovalOnTheOtherSideOfASplit(t *testing.T) {
 	t.Parallel()
 	for _, side := range []int{0, 1} {
 		simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+			s.AllowOneCopy()
 			ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(0, "bob"), s.SignUp(0, "eve")
 			post := s.Post(0, bob, "hello")
 			var list struct{ ID string }
@@ -89,6 +90,7 @@ func TestARepeatNotifiesNobodyAndKeepsAnApproval(t *testing.T) {
 func TestARemovedFollowerWhoRepeatsTheFollowNeedsANewApproval(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		ada, bob := lockedAndFollowed(s)
 		heal := justSplit(s)
 		s.Expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/users/me/followers/"+ada.ID, nil, nil)

@@ -10,6 +10,7 @@ import (
 
 func TestAnnouncementThatIsRemovedDuringASplitStaysRemoved(t *testing.T) {
 	simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+		w.AllowOneCopy()
 		ctx := w.T.Context()
 		w.Succeeds(w.As(simcluster.Operator, 1).SetRole(ctx, "@mia", social.RoleAdmin))
 		a := testenv.Must(w.As("mia", 1).CreateAnnouncement(ctx, social.NewAnnouncement{Text: "tea"}))

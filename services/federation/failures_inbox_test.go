@@ -77,6 +77,7 @@ func TestAnActivityMakesOneRowWhicheverNodesGetIt(t *testing.T) {
 func TestAFollowIsNotRejectedWhileItsOnlyCopyIsUnreachable(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.AllowOneCopy()
 		ada, zoe := m.memberAndRemote()
 		follower := social.RemoteID(zoe.URI)
 		r := m.Nodes[0].Store().Ring()
@@ -194,6 +195,7 @@ func TestAnAcceptedActivitySurvivesTheDeathOfItsNode(t *testing.T) {
 func TestALikeOfAPostFromTheOtherSideOfASplitCountsOnceItHeals(t *testing.T) {
 	t.Parallel()
 	layout{Nodes: 3, Copies: 3}.simulateNoMaster(t, func(m noMaster) {
+		m.AllowOneCopy()
 		m.federate()
 		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
 		m.followedBy(ada, zoe)

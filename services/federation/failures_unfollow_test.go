@@ -64,10 +64,10 @@ func TestAFollowThatOutlivesItsUndoInASplitIsSentAgain(t *testing.T) {
 	sharded.simulateNoMaster(t, func(m noMaster) {
 		f := m.sendFollow()
 		m.split()
-		// What the other side's leader writes if it has not seen that the Follow was sent, and then gets the Accept.
-		m.write(4, f.record, f.accept)
 		f.request("DELETE")
 		m.within(time.Minute, f.zoe.Server, "Follow Undo")
+		// What the other side's leader writes if it has not seen that the Follow was sent, and then gets the Accept.
+		m.write(4, f.record, f.accept)
 		m.Net.Heal()
 		f.wantNewFollow()
 	})
@@ -84,10 +84,10 @@ func TestAFollowThatOutlivesItsUndoIsSentAgainIfABanOutlastsTheSplit(t *testing.
 		m.Converge()
 		m.Net.Partition([]p2p.NodeID{m.Nodes[leader].Name}, []p2p.NodeID{m.Nodes[other].Name})
 		time.Sleep(10 * time.Second)
-		m.write(other, f.record, f.accept)
 		following := "/v1/users/me/following/" + social.RemoteID(f.zoe.URI)
 		m.Expect(http.StatusNoContent, leader, f.ada, "DELETE", following, nil, nil)
 		m.within(time.Minute, f.zoe.Server, "Follow Undo")
+		m.write(other, f.record, f.accept)
 		m.Net.Heal()
 		read := p2p.InCluster("replica/read", ring.Cluster().ID)
 		for range 100 { // so that the leader cannot fetch from the other node

@@ -273,6 +273,7 @@ func TestAServerHearsThatAnAccountIsDeletedJustAfterItsLike(t *testing.T) {
 
 func TestAnUndoEndsALikeWhicheverOfThemReachesALeaderThatIsCutOff(t *testing.T) {
 	simulateWindows(t, func(w windows) {
+		w.AllowOneCopy()
 		ada := w.member()
 		for _, noticed := range []time.Duration{0, 10 * time.Second} {
 			for first := range 2 {

@@ -187,6 +187,7 @@ func homeTexts(s *simcluster.Simulation, i int, who *simcluster.Account) []strin
 func TestBothSidesOfSplitKeepWorkingAndConverge(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		s.Expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
 		doomed := s.Post(0, ada, "doomed")

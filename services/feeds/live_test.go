@@ -76,6 +76,7 @@ func TestStreamResumesOnAnotherNode(t *testing.T) {
 func TestLateEventsAreStreamedAfterSplitHeals(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		follows(s, bob, "@ada")
 		s.Converge()

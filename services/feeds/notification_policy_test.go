@@ -14,6 +14,7 @@ import (
 func TestChangesToAPolicyOnBothSidesOfASplitAreKept(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		const path = "/v1/notifications/policy"
 		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		s.Converge()

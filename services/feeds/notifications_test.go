@@ -97,6 +97,7 @@ func TestAnInboxIsTheSameOnEveryNode(t *testing.T) {
 func TestLikeFromOtherSideOfSplitStaysUnread(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		ada, bob, cyd := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "cyd")
 		one := s.Publish(0, ada, "one", "", social.Public)
 		two := s.Publish(0, ada, "two", "", social.Public)

@@ -186,6 +186,7 @@ func TestAPostThatArrivesAfterManyNewerOnesIsAGap(t *testing.T) {
 	t.Parallel()
 	for _, isOwned := range []bool{true, false} {
 		simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+			s.AllowOneCopy()
 			reader, near, late, split := splitScene(s)
 			if isOwned {
 				late = near
@@ -227,6 +228,7 @@ func TestAPostThatArrivesAfterManyNewerOnesIsAGap(t *testing.T) {
 func TestANameOnTheOtherSideOfASplitIsMentionedAfterTheHeal(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		ada, _, _, split := splitScene(s)
 		names := map[bool]string{}
 		for i := 0; len(names) < 2; i++ {

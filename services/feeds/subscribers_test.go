@@ -14,6 +14,7 @@ import (
 func TestASubscriberIsNotifiedOnceOfAPostFromTheOtherSideOfASplit(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		s.Converge()
 		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})

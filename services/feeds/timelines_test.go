@@ -100,6 +100,7 @@ func TestHomesAndStreamsGetThePostsFromTheOtherSideOfASplit(t *testing.T) {
 	for lone := range 5 {
 		t.Run(fmt.Sprint("node ", lone, " is cut off"), func(t *testing.T) {
 			simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+				s.AllowOneCopy()
 				other := (lone + 1) % 5
 				ada, bob := s.SignUpOwnedBy(lone, "ada"), s.SignUpOwnedBy(lone, "bob")
 				follows(s, bob, ada.ID)

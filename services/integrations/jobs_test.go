@@ -168,6 +168,7 @@ func addOnce(s *simcluster.Simulation, i int, who simcluster.Account, queue, job
 func TestRetriedRequestCreatesOneJobEvenOnTwoNodes(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		s.AllowOneCopy()
 		ada, merged := s.SignUp(0, "ada"), 0
 		for away := range s.Nodes { // three of them own her queues
 			here := (away + 1) % len(s.Nodes)

@@ -106,6 +106,7 @@ func TestASuspensionResolvesTheReportsFiledThroughEveryNode(t *testing.T) {
 
 func TestStandingFollowsFromTheActionsOfBothSidesOfASplit(t *testing.T) {
 	simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+		w.AllowOneCopy()
 		ctx := w.T.Context()
 		appealed := func(name string, node int) social.NewAction {
 			silence := testenv.Must(w.As("mia", node).Moderate(ctx, social.NewAction{Action: social.ActSilence, User: "@" + name, Reason: "ads"}))
@@ -132,6 +133,7 @@ func TestSuspensionOverridesActionsDuringSplit(t *testing.T) {
 	for name, sides := range map[string][2]int{"the moderator is cut off": {0, 1}, "the account is": {1, 0}} {
 		t.Run(name, func(t *testing.T) {
 			simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+				w.AllowOneCopy()
 				ctx, here, there := w.T.Context(), sides[0], sides[1]
 				w.PostText("ada", 0, "grapes #wine")
 				heal := w.Split()

@@ -15,6 +15,7 @@ func TestFollowConcurrentWithLockBecomesRequest(t *testing.T) {
 	for name, sides := range map[string][2]int{"the lock is cut off": {0, 1}, "the follow is": {1, 0}} {
 		t.Run(name, func(t *testing.T) {
 			simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+				w.AllowOneCopy()
 				ctx := w.T.Context()
 				w.Succeeds(w.As("mia", 0).Follow(ctx, client.Me, "@ada"))
 				heal := w.Split()
@@ -75,6 +76,7 @@ func TestOnlyMembersReadAndWriteAPrivateChannel(t *testing.T) {
 
 func TestAnAccountHasOneVoteAfterASplit(t *testing.T) {
 	simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+		w.AllowOneCopy()
 		ctx := w.T.Context()
 		poll := &social.NewPoll{Options: []string{"red", "white", "RED"}, EndsAt: time.Now().Add(3 * time.Minute)}
 		w.Refused(422, "twice")(w.As("ada", 0).Post(ctx, client.NewPost{Text: "which?", Poll: poll}))

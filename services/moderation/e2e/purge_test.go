@@ -250,6 +250,7 @@ func TestACopyFromTheOtherSideOfASplitIsDeletedAfterTheHeal(t *testing.T) {
 	for name, sides := range map[string][2]int{"the moderator is cut off": {0, 1}, "the member is": {1, 0}} {
 		t.Run(name, func(t *testing.T) {
 			simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+				w.AllowOneCopy()
 				ctx, here, there := w.T.Context(), sides[0], sides[1]
 				post, _ := postPicture(w, "ada", noise(1, 1200))
 				heal := w.Split()
