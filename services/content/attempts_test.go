@@ -167,7 +167,8 @@ func TestTheAttemptsOfBothSidesOfASplitBecomeOnePostWithAllThatWasDoneToThem(t *
 		}
 
 		a.send(http.StatusOK, 2, a.bob, "POST /api/v1/statuses/"+first+"/unfavourite", "", "")
-		a.send(http.StatusOK, 2, a.bob, "POST /api/v1/statuses", "", fmt.Sprintf(`{"status":"re","in_reply_to_id":%q}`, first))
+		reply := fmt.Sprintf(`{"status":"re","in_reply_to_id":%q}`, first)
+		a.send(http.StatusOK, 2, a.bob, "POST /api/v1/statuses", "", reply)
 		a.send(http.StatusOK, 2, a.ada, "PATCH /v1/posts/"+first, "", `{"text":"again"}`)
 		a.Counts(2, a.bob, second, social.PostCounts{Likes: 1, Reposts: 3, Replies: 3, Quotes: 1})
 		a.Equal("again", a.read(2, second).Text)

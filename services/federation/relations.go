@@ -268,19 +268,26 @@ func (in inbound) revert(ctx context.Context, a *activitypub.Object, at time.Tim
 	}
 	forget := store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Remove}
 	if r.Type == "Like" { // it is one row, and goes whether or not the actor may still see the post
-		ms := []store.Mutation{forget, schema.SwitchOff(schema.Liked(in.actor.ID, r.Target))}
-		merged, err := in.posts.MergedInto(ctx, r.Target)
+		like, err := in.likeOf(ctx, r.Target)
 		if err != nil {
 			return err
-		} else if merged != "" {
-			ms = append(ms, schema.SwitchOff(schema.Liked(in.actor.ID, merged)))
 		}
-		return in.write(ctx, ms...)
+		return in.write(ctx, forget, schema.SwitchOff(like))
 	}
 	if err := unlessRefused(in.end(ctx, r)); err != nil {
 		return err
 	}
 	return in.write(ctx, forget)
+}
+
+// likeOf returns the key of the actor's like of a post, which has moved if that post was merged into another.
+func (in inbound) likeOf(ctx context.Context, post string) (store.Key, error) {
+	like := schema.Liked(in.actor.ID, post)
+	if _, err := in.rows.Get(ctx, like); !errors.Is(err, store.ErrNotFound) {
+		return like, err
+	}
+	merged, err := in.posts.MergedInto(ctx, post)
+	return schema.Liked(in.actor.ID, cmp.Or(merged, post)), err
 }
 
 // undone returns the type and target of an activity, and whether it is the latest with these.

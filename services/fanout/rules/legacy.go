@@ -10,8 +10,8 @@ import (
 	"grapevine/services/social"
 )
 
-// This file resolves the undecided posts of releases up to 0.7.0, which accepted a post while its author's defaults were
-// unreachable.
+// This file resolves the undecided posts of releases up to 0.7.0, which accepted a post while its author's defaults
+// were unreachable.
 
 // decide gives an undecided post its author's default visibility, or widest if that is narrower. The
 // author post row changes with it, so the post's consequences are derived next.

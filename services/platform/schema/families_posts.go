@@ -35,7 +35,7 @@ var (
 	FieldPreview       = field(Field{Number: 57, Name: "link preview"}, FamilyPost)     // see FetchedPreview
 	FieldMediaDetails  = field(Field{Number: 59, Name: "details of media"}, FamilyPost) // of each file, what FieldMedia has no place for
 	FieldLocalOnly     = field(Field{Number: 71, Name: "local-only"}, FamilyPost, FamilyAuthorPost)
-	FieldLateParent    = field(Field{Number: 72, Name: "late parent"}, FamilyPost)   // its parent, if that arrived later or was merged
+	FieldLateParent    = field(Field{Number: 72, Name: "late parent"}, FamilyPost)   // if it came later or merged
 	FieldLateNames     = field(Field{Number: 73, Name: "late mentions"}, FamilyPost) // the accounts of names and addresses that were resolved later
 	FieldQuoteApproval = field(Field{Number: 74, Name: "approval of the quote"}, FamilyPost)
 	FieldAmended       = field(Field{Number: 77, Name: "amended at"}, FamilyPost) // see Amend

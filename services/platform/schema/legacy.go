@@ -135,9 +135,10 @@ func Decide(p social.Post) []store.Mutation {
 
 // DecideLocalOnly returns the mutations that give a post with FieldMayBeLocal its author's default.
 func DecideLocalOnly(author, id string, localOnly bool) []store.Mutation {
+	decided := Flag(FieldLocalOnly, localOnly)
 	return []store.Mutation{
-		{Key: Post(id), Op: store.Update, Fields: []store.FieldValue{Flag(FieldLocalOnly, localOnly)}},
-		{Key: AuthorPost(author, id), Op: store.Update, Fields: []store.FieldValue{Flag(FieldLocalOnly, localOnly), Flag(FieldMayBeLocal, false)}},
+		{Key: Post(id), Op: store.Update, Fields: []store.FieldValue{decided}},
+		{Key: AuthorPost(author, id), Op: store.Update, Fields: []store.FieldValue{decided, Flag(FieldMayBeLocal, false)}},
 	}
 }
 
