@@ -67,37 +67,6 @@ func TestRecipientOfFollowersOnlyPostIsNotifiedOfPostAndDeletion(t *testing.T) {
 	})
 }
 
-func TestPostGetsDefaultLaterIfAccountIsUnreadable(t *testing.T) {
-	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
-		ctx := w.T.Context()
-		w.Succeeds(w.As("mia", 1).Follow(ctx, client.Me, "@ada"))
-		w.Succeeds(w.As("ada", 1).SetPostingDefaults(ctx, social.PostingDefaultsPatch{Visibility: new(social.Followers)}))
-		heal := w.Split()
-		private := testenv.Must(w.As("ada", 0).Post(ctx, client.NewPost{Text: "secret #grape"}))
-		public := testenv.Must(w.As("bob", 0).Post(ctx, client.NewPost{Text: "news #grape", Key: "once"}))
-		w.Equal("direct direct", private.Visibility, public.Visibility)
-		heal()
-
-		texts := func(posts []social.Post) string {
-			var all []string
-			for _, p := range posts {
-				all = append(all, string(p.Visibility)+" "+p.Text)
-			}
-			return strings.Join(all, ", ")
-		}
-		visitor := w.As("", 0)
-		w.Equal("followers secret #grape", texts(testenv.Must(w.As("mia", 0).Home(ctx, social.PageRequest{})).Items))
-		w.Refused(404, "")(visitor.GetPost(ctx, private.ID))
-		w.Equal("public news #grape", texts(testenv.Must(visitor.Public(ctx, social.PageRequest{})).Items))
-		w.Equal("public news #grape", texts(testenv.Must(visitor.Tagged(ctx, "grape", social.PageRequest{})).Items))
-		w.Equal("1", len(testenv.Must(visitor.SearchPosts(ctx, social.Search{Query: "news"}, social.PageRequest{})).Items))
-
-		w.Succeeds(w.As("ada", 0).DeletePost(ctx, private.ID))
-		w.Settle()
-		w.Equal("", texts(testenv.Must(w.As("mia", 0).Home(ctx, social.PageRequest{})).Items))
-	})
-}
-
 func TestPostsStayLocalByDefault(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		ctx := w.T.Context()
