@@ -128,7 +128,7 @@ func (w *world) down(s Step) {
 	}
 	switch s.Do {
 	case Unconfirmed:
-		w.want(len(w.wrong) == 1 && !w.net, s, "while its peers cannot be paused or reached")
+		w.want(len(w.wrong) == 1 && !w.net, s, "while other nodes cannot take the writes")
 	case Rollback, Replace, Forget:
 		w.lost++
 		w.want(w.lost == 1, s, "a second disk is lost")

@@ -21,11 +21,8 @@ func (r *rig) slow(ctx context.Context, s Step) error {
 	index, rate := s.Nodes[0], s.To*mbit
 	if r.lab != nil {
 		r.lab.Set(s.Links)
-	} else {
-		limit := func(c *client.Client) error { return c.SetFaults(ctx, client.Faults{Uplink: rate}) }
-		if err := r.as(index, limit); err != nil {
-			return fmt.Errorf("torture: limit the uplink of node %d: %w", index, err)
-		}
+	} else if err := r.limitUplink(ctx, index, rate); err != nil {
+		return fmt.Errorf("torture: slow down node %d: %w", index, err)
 	}
 	for _, n := range r.load.nodes.All() {
 		if n.Index == index {
@@ -33,6 +30,11 @@ func (r *rig) slow(ctx context.Context, s Step) error {
 		}
 	}
 	return nil
+}
+
+// limitUplink tells a node to send at most rate bytes per second to its peers.
+func (r *rig) limitUplink(ctx context.Context, index, rate int) error {
+	return r.as(index, func(c *client.Client) error { return c.SetFaults(ctx, client.Faults{Uplink: rate}) })
 }
 
 // fileLoad is an account that uploads large files.

@@ -13,8 +13,8 @@ import (
 )
 
 // storeTime is how long a node gets to store writes before it is killed. It is too short for the node to notice that
-// its peers are paused, after which it would refuse them.
-const storeTime = 300 * time.Millisecond
+// nothing reaches its peers, after which it would refuse them.
+const storeTime = 500 * time.Millisecond
 
 // crashUnconfirmed makes a node store writes that it cannot confirm, and kills it. Their authors then repeat them on
 // the other nodes, and most undo them. What the node holds when it returns must change none of that.
@@ -22,20 +22,20 @@ func (r *rig) crashUnconfirmed(ctx context.Context, index int) error {
 	r.load.pause.Lock() // a person makes one request at a time
 	defer r.load.pause.Unlock()
 	victim, others := loadgen.Connect(requestTimeout), loadgen.Connect(requestTimeout)
-	var peers []int
 	for _, n := range r.load.nodes.All() {
 		if n.Index == index {
 			victim.Set(n.Index, n.Client)
 		} else {
 			others.Set(n.Index, n.Client)
-			peers = append(peers, n.Index)
 		}
 	}
-	r.update(func() { r.arePeersPaused = true })
-	defer r.update(func() { r.arePeersPaused = false })
+	// The writes stay inside the process. Paused peers would find them in their sockets, and a cut is noticed at once.
+	r.witness.set(restarting(index), true)
+	if err := r.limitUplink(ctx, index, 1); err != nil {
+		return err
+	}
 	var acting sync.WaitGroup
 	defer acting.Wait()
-	err := r.each(ctx, peers, func(int) string { return Pause })
 	all, nonce := r.load.Everybody(), time.Now().UnixMilli()
 	for i, p := range all {
 		if i%2 == 0 {
@@ -45,8 +45,7 @@ func (r *rig) crashUnconfirmed(ctx context.Context, index int) error {
 			acting.Go(func() { r.load.followAndUndo(ctx, victim, others, p, all[i-1].ID) })
 		}
 	}
-	err = errors.Join(err, loadgen.Pause(ctx, storeTime), r.kill(index))
-	return errors.Join(err, r.each(ctx, peers, func(int) string { return resume }))
+	return errors.Join(loadgen.Pause(ctx, storeTime), r.kill(index))
 }
 
 // postTwice sends a post to the first nodes and then, unless they confirm it, with the same key to the second.

@@ -136,7 +136,7 @@ func (r *rig) updateExcuses() {
 		isolating = isolating || what == Pause || what == FullDisk || what == KillAll
 	}
 	r.witness.set(oneIsEnough, r.members < fewest)
-	r.witness.set(mayBeAlone, isolating || r.arePeersPaused || r.members-len(r.nodeFaults) < 2)
+	r.witness.set(mayBeAlone, isolating || r.members-len(r.nodeFaults) < 2)
 	r.witness.set(mayLackOwners, len(r.nodeFaults) > 1 || r.hasRingChanged)
 }
 
