@@ -103,11 +103,11 @@ func (t tortureOptions) dir() (dir string, temporary bool, err error) {
 }
 
 func (t tortureOptions) binary(ctx context.Context, o *options, dir string) (string, error) {
-	if o.bin != "" {
-		return filepath.Abs(o.bin)
-	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
+	}
+	if o.bin != "" {
+		return filepath.Abs(o.bin)
 	}
 	binary := filepath.Join(dir, "grapevine")
 	return binary, cluster.Build(ctx, cluster.Program, binary, o.stderr)
