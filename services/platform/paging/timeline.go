@@ -33,6 +33,8 @@ type Timeline[T any] struct {
 	// bound.
 	Since, Until time.Time
 	Polled       Polled
+	// HasHole means that Scan has only ids that were read before, when some may have been missing.
+	HasHole bool
 }
 
 // oldest is below all ids.
@@ -91,7 +93,7 @@ func (l Timeline[T]) page(
 	case len(page.Items) > 0:
 		page.Prev = newer + e.first
 	}
-	return page, request.Holes() > holes && !fault.PassHoles.IsOn(), nil
+	return page, (l.HasHole || request.Holes() > holes) && !fault.PassHoles.IsOn(), nil
 }
 
 // Accounts is like Page, for a list of accounts, which is oldest first unless the request asks for
