@@ -1,15 +1,20 @@
 package people
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Expectation holds the answers that every node must give, according to the journal. It follows
-// from three simple rules:
+// from four simple rules:
 //
 //   - the effect of an acknowledged action exists. Its loss is excused if at least as many
 //     disks were lost since it began as it had copies, unless the user is known to be spared;
 //   - the effect of an action of unknown outcome may exist, and may appear at any time
 //     before the next Settled mark;
-//   - a user makes one request at a time, so the last action wins.
+//   - the later action wins, by the cluster's time. A user makes one request at a time and has a session, so
+//     their acknowledged actions keep their order whatever the clocks say;
+//   - all attempts with one key are one post.
 type Expectation struct {
 	Users   map[string]*User // by id
 	Excused int              // acknowledged actions whose loss the guarantee permits
@@ -25,15 +30,24 @@ type User struct {
 	Maybe    map[string]bool      // texts of posts that may exist, with unknown ids
 }
 
-// Expected holds the permitted answers about a post or a follow: that it exists (Exists), that it
+// Expected holds the permitted answers about a post, a follow or a like: that it exists (Exists), that it
 // does not (Gone), or either. Excused reports whether a permitted loss is part of the reason.
 type Expected struct {
 	Exists, Gone bool
 	Excused      bool
 	Versions     []string // permitted texts of a post that exists
-	LostText     string   // the first text of a post whose loss is excused; otherwise ""
 	Sound        string   // URL of the post's audio file; "" if it has none, or it is unknown
+
+	Author  string               // id
+	Key     string               // the post's first text
+	Aliases []string             // further ids that the author was given for the post
+	Parent  string               // id of the post that it answers, or ""
+	Likes   map[string]*Expected // by the id of the user
+	Replies []*Expected
 }
+
+// isSure reports whether only one answer is permitted.
+func (f *Expected) isSure() bool { return f.Exists != f.Gone }
 
 // Expect derives an Expectation from the entries of a journal.
 func Expect(entries []Entry) *Expectation {
@@ -45,10 +59,11 @@ func Expect(entries []Entry) *Expectation {
 	}
 	excused := 0
 	posts, pairs := map[string][]Entry{}, map[[2]string][]Entry{}
+	var likes []Entry
 	for _, e := range entries {
 		if !e.Mark() && r.excused(e) {
 			excused++
-			r.user(e.User).Loss = true
+			r.user(e.User).Loss, r.user(cmp.Or(e.By, e.User)).Loss = true, true
 		}
 		switch e.Action {
 		case SignUp:
@@ -60,17 +75,52 @@ func Expect(entries []Entry) *Expectation {
 				continue
 			}
 			posts[e.Post] = append(posts[e.Post], e)
-		case Follow, Unfollow:
+		case Follow, Unfollow, Request:
 			pairs[[2]string{e.User, e.Other}] = append(pairs[[2]string{e.User, e.Other}], e)
+		case Like, Unlike:
+			likes = append(likes, e)
 		}
 	}
+	byID := map[string]*Expected{}
 	for id, actions := range posts {
-		r.user(actions[0].User).Posts[id] = r.post(actions)
+		f := r.post(actions)
+		r.user(actions[0].User).Posts[id], byID[id] = f, f
+		for _, alias := range f.Aliases {
+			byID[alias] = f
+		}
 	}
+	for id := range posts {
+		if parent := byID[byID[id].Parent]; parent != nil {
+			parent.Replies = append(parent.Replies, byID[id])
+		}
+	}
+	r.likes(likes, byID)
 	for ends, actions := range pairs {
-		r.user(ends[0]).Follows[ends[1]] = r.follow(actions)
+		r.user(ends[0]).Follows[ends[1]] = r.switched(actions)
 	}
 	return &Expectation{Users: r.users, Excused: excused}
+}
+
+// likes adds the likes to the posts. It permits either answer about a user who has used two ids of a post and
+// removed a like, since that user saw two posts.
+func (r *reader) likes(all []Entry, posts map[string]*Expected) {
+	type like struct {
+		post *Expected
+		user string
+	}
+	byLike := map[like][]Entry{}
+	for _, e := range all {
+		l := like{posts[e.Other], e.User}
+		byLike[l] = append(byLike[l], e)
+	}
+	for l, actions := range byLike {
+		f := r.switched(actions)
+		if slices.ContainsFunc(actions, func(e Entry) bool { return e.Other != actions[0].Other }) &&
+			slices.ContainsFunc(actions, func(e Entry) bool { return e.Action == Unlike }) {
+			f.Exists, f.Gone = true, true
+		}
+		l.post.Likes[l.user] = f
+	}
 }
 
 // reader builds an Expectation.
@@ -117,13 +167,19 @@ func (r *reader) period(e Entry) int {
 
 // post derives the expected state of a post from the actions on it, the first of which created it.
 func (r *reader) post(actions []Entry) *Expected {
-	f := &Expected{Exists: true, Versions: r.versions(actions), Sound: actions[0].Sound}
+	f := &Expected{
+		Exists: true, Versions: r.versions(actions), Sound: actions[0].Sound,
+		Author: actions[0].User, Key: actions[0].Text, Parent: actions[0].Other, Likes: map[string]*Expected{},
+	}
 	for _, e := range actions {
+		if e.Action == Post && e.Alias != "" {
+			f.Aliases = append(f.Aliases, e.Alias)
+		}
 		excused := r.excused(e)
 		f.Excused = f.Excused || excused
 		switch {
 		case e.Action == Post && excused:
-			f.Gone, f.LostText = true, e.Text
+			f.Gone = true
 		case e.Action == Delete:
 			f.Gone = true
 			f.Exists = f.Exists && (excused || !e.Acknowledged())
@@ -132,48 +188,50 @@ func (r *reader) post(actions []Entry) *Expected {
 	return f
 }
 
-// versions returns the texts that a post may have: the one acknowledged last, earlier ones if the
-// later ones may be lost, and all texts of unknown outcome since then.
+// versions returns the texts that a post may have. The first is the one acknowledged last.
 func (r *reader) versions(actions []Entry) []string {
-	var versions []string
-	since := 0
-	for _, e := range slices.Backward(actions) {
-		if e.Action == Delete || !e.Acknowledged() {
-			continue
-		}
-		versions = append(versions, e.Text)
-		since = r.period(e)
-		if !r.excused(e) {
-			break
+	var acknowledged, unknown []string
+	for _, e := range slices.Backward(r.contenders(slices.DeleteFunc(slices.Clone(actions), func(e Entry) bool {
+		return e.Action == Delete || e.Alias != ""
+	}))) {
+		if e.Acknowledged() {
+			acknowledged = append(acknowledged, e.Text)
+		} else {
+			unknown = append(unknown, e.Text)
 		}
 	}
-	for _, e := range actions {
-		if e.Action == Edit && !e.Acknowledged() && r.period(e) >= since {
-			versions = append(versions, e.Text)
-		}
-	}
-	return versions
+	return append(acknowledged, unknown...)
 }
 
-// follow derives the expected state of a follow from the actions on one pair of users.
-func (r *reader) follow(actions []Entry) *Expected {
-	f := &Expected{Gone: true}
-	since := 0
-	for _, e := range actions {
-		switch {
-		case !e.Acknowledged():
-			continue
-		case r.excused(e):
-			f.Exists, f.Gone, f.Excused = f.Exists || e.Action == Follow, f.Gone || e.Action == Unfollow, true
-		default:
-			f = &Expected{Exists: e.Action == Follow, Gone: e.Action == Unfollow}
-			since = r.period(e)
+// switched derives the expected state of a follow or a like from the actions on it.
+func (r *reader) switched(actions []Entry) *Expected {
+	f := &Expected{Gone: !slices.ContainsFunc(actions, r.isFirm)}
+	for _, e := range r.contenders(actions) {
+		if e.Action == Unfollow || e.Action == Unlike {
+			f.Gone = true
+		} else {
+			f.Exists = true
 		}
-	}
-	for _, e := range actions {
-		if !e.Acknowledged() && r.period(e) >= since {
-			f.Exists, f.Gone = f.Exists || e.Action == Follow, f.Gone || e.Action == Unfollow
-		}
+		f.Excused = f.Excused || r.excused(e)
 	}
 	return f
+}
+
+// isFirm reports whether an action has certainly decided, unless a later one has.
+func (r *reader) isFirm(e Entry) bool {
+	return e.Acknowledged() && e.Action != Request && !r.excused(e)
+}
+
+// contenders returns those actions on one thing that may be the one that wins: all but those that
+// the last firm one defeats.
+func (r *reader) contenders(actions []Entry) []Entry {
+	for i, last := range slices.Backward(actions) {
+		if r.isFirm(last) {
+			return append(slices.DeleteFunc(slices.Clone(actions[:i]), func(e Entry) bool {
+				isInSession := e.Acknowledged() && e.By == last.By
+				return isInSession || r.period(e) < r.period(last) || e.precedes(last)
+			}), actions[i:]...)
+		}
+	}
+	return actions
 }

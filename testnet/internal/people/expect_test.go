@@ -4,25 +4,38 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // script makes a journal out of lines such as "post p1 2": an action, its target, and its copies,
 // where 0 is an unknown outcome. "settled 3" and "disk-lost" are marks. All actions belong to one
 // user, who follows others by their ids. Every edit sets the text "edit N", where N is its line
-// number, counted from 1.
+// number, counted from 1. The actions are simultaneous, unless a line "later" is between them. An action that
+// ends in "dropped" got no response, and one that ends in "by" was that of the followed user.
 func script(lines ...string) []Entry {
 	entries := []Entry{{Action: SignUp, User: "u", Name: "una", Copies: 3}}
-	marks := 0
+	marks, now, clockError := 0, time.Duration(0), time.Duration(0)
 	for i, line := range lines {
+		line, dropped := strings.CutSuffix(line, " dropped")
+		line, byOther := strings.CutSuffix(line, " by")
 		words := strings.Fields(line)
 		e := Entry{Action: Action(words[0]), User: "u", Begun: marks, Copies: int(words[len(words)-1][0] - '0')}
+		if e.At, e.Sent, e.Dropped, e.ClockError = now, now, dropped, clockError; byOther {
+			e.By = words[1]
+		}
 		switch e.Action {
+		case "later":
+			now += 3 * time.Second
+			continue
+		case "wrong-clock":
+			clockError = time.Minute
+			continue
 		case Settled:
 			marks++
 		case DiskLost:
 			e.Copies = 0
 			marks++
-		case Follow, Unfollow:
+		case Follow, Unfollow, Request, Like, Unlike:
 			e.Other = words[1]
 		case Edit:
 			e.Post, e.Text = words[1], "edit "+string(rune('1'+i))
@@ -50,6 +63,7 @@ func TestPostExpectationFollowsAcknowledgements(t *testing.T) {
 		{"post p 2; edit p 2", true, false, false, "edit 2"},
 		{"post p 2; edit p 0", true, false, false, "new,edit 2"},
 		{"post p 2; edit p 0; edit p 2", true, false, false, "edit 3,edit 2"},
+		{"post p 2; edit p 0; later; edit p 2", true, false, false, "edit 4"},
 		{"post p 2; edit p 0; settled 3; edit p 2", true, false, false, "edit 4"},
 		{"post p 1; disk-lost", true, true, true, "new"},
 		{"post p 2; disk-lost", true, false, false, "new"},
@@ -83,6 +97,16 @@ func TestFollowExpectationFollowsLastAcknowledgedAction(t *testing.T) {
 		{"follow o 2; unfollow o 0", true, true},
 		{"unfollow o 0; follow o 2", true, true},
 		{"follow o 0; unfollow o 2", true, true},
+		{"follow o 0; later; unfollow o 2", false, true},
+		{"unfollow o 0; later; follow o 2", true, false},
+		{"follow o 0 dropped; later; unfollow o 2", true, true},
+		{"follow o 0 dropped; later; later; unfollow o 2", false, true},
+		{"wrong-clock; follow o 0; later; unfollow o 2", true, true},
+		{"wrong-clock; follow o 2; unfollow o 2", false, true},
+		{"follow o 2; unfollow o 2 by", true, true},
+		{"follow o 2; later; unfollow o 2 by", false, true},
+		{"request o 2", true, true},
+		{"request o 2; later; follow o 2 by", true, false},
 		{"follow o 0; settled 3; unfollow o 2", false, true},
 		{"follow o 2; unfollow o 1; disk-lost", true, true},
 		{"follow o 1; disk-lost", true, true},
@@ -118,6 +142,10 @@ func TestVerdictReportsEveryKindOfViolation(t *testing.T) {
 	late.Home = nil
 	unread := answer(1, "p=new")
 	unread.Read["p"] = false
+	renamed := answer(1, "q=new")
+	renamed.Read["p"] = false
+	unliked := answer(1, "p=new")
+	unliked.Likes = map[string][]string{"p": nil}
 	leftover := answer(1)
 	leftover.LeftoverSounds = map[string]bool{"p": true}
 	for _, c := range []struct {
@@ -128,8 +156,13 @@ func TestVerdictReportsEveryKindOfViolation(t *testing.T) {
 		{"post p 2", []Answers{answer(1, "p=new"), answer(2, "p=new")}, nil},
 		{"post p 2", []Answers{answer(1)}, []string{Lost}},
 		{"post p 1; disk-lost", []Answers{answer(1, "q=new")}, nil},
-		{"post p 1; disk-lost", []Answers{answer(1, "p=new", "q=new")}, []string{Unexpected}},
-		{"post p 2; disk-lost", []Answers{answer(1, "q=new")}, []string{Lost, Unexpected}},
+		{"post p 1; disk-lost", []Answers{answer(1, "p=new", "q=new")}, []string{Twice}},
+		{"post p 2", []Answers{answer(1, "q=new")}, nil},
+		{"post p 2", []Answers{renamed}, []string{Diverged}},
+		{"post p 2; delete p 2", []Answers{answer(1, "q=new")}, []string{Resurrected, Twice}},
+		{"post p 2; like p 2", []Answers{unliked}, []string{Late}},
+		{"post p 2; like p 0", []Answers{unliked}, nil},
+		{"post p 2; like p 2; unlike p 2", []Answers{unliked}, nil},
 		{"post p 2; edit p 2", []Answers{answer(1, "p=new")}, []string{Lost}},
 		{"post p 2; delete p 2", []Answers{answer(1)}, nil},
 		{"post p 2; delete p 2", []Answers{answer(1, "p=new")}, []string{Resurrected}},
@@ -144,7 +177,7 @@ func TestVerdictReportsEveryKindOfViolation(t *testing.T) {
 		{"follow o 2; unfollow o 2", []Answers{follows}, []string{Resurrected}},
 		{"follow p 2; unfollow p 2", []Answers{follows}, []string{Unexpected}},
 		{"post p 2", []Answers{answer(1, "p=new", "q=what")}, []string{Unexpected}},
-		{"post p 2", []Answers{answer(1, "p=new", "q=new")}, []string{Unexpected}},
+		{"post p 2", []Answers{answer(1, "p=new", "q=new")}, []string{Twice}},
 		{"post p 2", []Answers{{Node: 1, User: "u"}}, []string{Lost}},
 		{"post p 2", []Answers{stuck}, []string{Stuck}},
 		{"post p 2; edit p 1; disk-lost", []Answers{stuck}, nil},
@@ -173,12 +206,12 @@ func TestPostOfUnknownOutcomeIsPermitted(t *testing.T) {
 	}
 }
 
-func TestDuplicatePostUnderOneKeyIsCountedButNotAFault(t *testing.T) {
+func TestTwoUnansweredAttemptsWithOneKeyAreAFault(t *testing.T) {
 	t.Parallel()
-	journal := append(script("post p 2"), Entry{Action: Post, User: "u", Text: "new"})
-	a := answer(1, "p=new", "q=new")
-	if v := Judge(Expect(journal), []Answers{a, a}); len(v.Faults) > 0 || v.Twice != 1 {
-		t.Errorf("%d twice, %v", v.Twice, v.Faults)
+	journal := append(script(), Entry{Action: Post, User: "u", Text: "new"})
+	v := Judge(Expect(journal), []Answers{answer(1, "p=new", "q=new")})
+	if len(v.Faults) != 1 || v.Faults[0].Kind != Twice {
+		t.Errorf("%v", v.Faults)
 	}
 }
 

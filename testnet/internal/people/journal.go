@@ -4,9 +4,11 @@
 package people
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 )
@@ -22,6 +24,10 @@ const (
 	Delete   Action = "delete"
 	Follow   Action = "follow"
 	Unfollow Action = "unfollow"
+	Lock     Action = "lock"
+	Request  Action = "request" // a follow of an account that may be locked
+	Like     Action = "like"
+	Unlike   Action = "unlike"
 
 	// Settled marks a time at which all nodes ran, all links worked and all owners had converged:
 	// each action before it is on Copies disks.
@@ -35,10 +41,12 @@ const (
 type Entry struct {
 	At     time.Duration `json:"at_ns"` // of the outcome, since the start of the run
 	Action Action        `json:"act"`
-	User   string        `json:"user,omitempty"`  // id of the acting user
+	User   string        `json:"user,omitempty"`  // id of the user whose data it changes
+	By     string        `json:"by,omitempty"`    // id of the acting user, if that is another
 	Name   string        `json:"name,omitempty"`  // username, of a sign-up
 	Post   string        `json:"post,omitempty"`  // id; empty if it is unknown
-	Other  string        `json:"other,omitempty"` // id of the followed user
+	Alias  string        `json:"alias,omitempty"` // another id that a retry got for the post
+	Other  string        `json:"other,omitempty"` // id of the followed user, or of the post that is liked or answered
 	Text   string        `json:"text,omitempty"`
 	Sound  string        `json:"sound,omitempty"` // URL of the post's audio file
 	Node   int           `json:"node,omitempty"`  // the last one tried
@@ -51,6 +59,28 @@ type Entry struct {
 	Copies int `json:"copies"`
 	// Begun is the number of marks in the journal when the first request was made.
 	Begun int `json:"begun"`
+
+	// Sent is when the first request was made, and Dropped means that a request got no response.
+	Sent    time.Duration `json:"sent_ns,omitempty"`
+	Dropped bool          `json:"dropped,omitempty"`
+	// ClockError is the largest error of the time that any node has given to a write so far.
+	ClockError time.Duration `json:"clock_error_ns,omitempty"`
+}
+
+const (
+	// lateStart is how long a write can still begin after its client has given up.
+	lateStart = 4 * time.Second
+	// tick is the resolution of the cluster's time.
+	tick = time.Millisecond
+)
+
+// precedes reports whether an action certainly comes before another in the cluster's time.
+func (e Entry) precedes(later Entry) bool {
+	end := e.At
+	if e.Dropped {
+		end += lateStart
+	}
+	return end+2*later.ClockError+tick < later.Sent
 }
 
 // Acknowledged reports whether the action was acknowledged.
@@ -80,6 +110,30 @@ func (j *Journal) Begin(start time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.start = start
+}
+
+// now returns the time since the start of the run.
+func (j *Journal) now() time.Duration {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return time.Since(j.start)
+}
+
+// isEverywhere reports whether all owners have had an action, and no disk was lost since it began.
+func (j *Journal) isEverywhere(e Entry) bool {
+	marks := j.markEntries()[e.Begun:]
+	isLoss := func(mark Entry) bool { return mark.Action == DiskLost }
+	return e.Acknowledged() && len(marks) > 0 && !slices.ContainsFunc(marks, isLoss)
+}
+
+// LastPost returns the id that a user was given last for a post, or "".
+func (j *Journal) LastPost(user string) string {
+	for _, e := range slices.Backward(j.Entries()) {
+		if e.Action == Post && e.User == user && e.Acknowledged() {
+			return cmp.Or(e.Alias, e.Post)
+		}
+	}
+	return ""
 }
 
 // Marks returns the number of marks so far, for Entry.Begun.

@@ -2,170 +2,9 @@ package people
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"net/http"
 	"slices"
-	"time"
-
-	"golang.org/x/sync/errgroup"
-
-	"grapevine/node/client"
-	"grapevine/node/ops/loadgen"
-	"grapevine/services/social"
 )
-
-// Answers holds the answers of one node about one user.
-type Answers struct {
-	Node           int
-	User           string            // id
-	Known          bool              // the user exists
-	Posts          map[string]string // texts of all posts that the node lists, by id
-	Follows        map[string]bool   // by id
-	Followers      map[string]bool   // by id; fan-out derives them
-	Home           []string          // ids of the newest posts of the home timeline, newest first
-	HomeComplete   bool              // Home is the whole timeline
-	Read           map[string]bool   // whether each individually read post exists, by id
-	BadSounds      map[string]string // problems with the audio files of individually read posts, by id
-	LeftoverSounds map[string]bool   // absent posts whose audio file still exists, by id
-	Stuck          string            // why the node does not serve the user's session; "" if it does
-}
-
-const (
-	homeLimit = 800              // posts of a home timeline that are read
-	stuckFor  = 10 * time.Second // after which a session counts as stuck
-)
-
-// Ask collects the answers of a node about a person and their session. It also reads the given
-// posts individually. It returns an error only if the node does not answer.
-func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Expected) (Answers, error) {
-	a := Answers{Node: n.Index, User: p.ID, Posts: map[string]string{}, Follows: map[string]bool{}, Followers: map[string]bool{}, Read: map[string]bool{}, BadSounds: map[string]string{}, LeftoverSounds: map[string]bool{}}
-	at := n.With(client.WithToken(p.token), client.WithSession(""))
-	listed, err := loadgen.All(ctx, social.MaxPage, 0, func(pageReq social.PageRequest) (social.Page[social.Post], error) {
-		return at.UserPosts(ctx, p.ID, pageReq)
-	})
-	if client.StatusOf(err) == http.StatusNotFound {
-		return a, nil
-	}
-	a.Known = true
-	var following, followers []social.User
-	if err == nil {
-		following, err = loadgen.All(ctx, social.MaxPage, 0, func(pageReq social.PageRequest) (social.Page[social.User], error) {
-			return at.Following(ctx, p.ID, pageReq)
-		})
-	}
-	if err == nil {
-		followers, err = loadgen.All(ctx, social.MaxPage, 0, func(pageReq social.PageRequest) (social.Page[social.User], error) {
-			return at.Followers(ctx, p.ID, pageReq)
-		})
-	}
-	var home []social.Post
-	if err == nil {
-		home, err = loadgen.All(ctx, social.MaxPage, homeLimit, func(pageReq social.PageRequest) (social.Page[social.Post], error) {
-			return at.Home(ctx, pageReq)
-		})
-	}
-	for _, post := range listed {
-		a.Posts[post.ID] = post.Text
-	}
-	for _, u := range following {
-		a.Follows[u.ID] = true
-	}
-	for _, u := range followers {
-		a.Followers[u.ID] = true
-	}
-	for _, post := range home {
-		a.Home = append(a.Home, post.ID)
-	}
-	a.HomeComplete = len(home) < homeLimit
-	for id, fate := range posts {
-		if err != nil {
-			break
-		}
-		missing := false
-		err = loadgen.Retry(ctx, stuckFor, func() error {
-			post, err := at.GetPost(ctx, id)
-			if missing = client.StatusOf(err) == http.StatusNotFound; missing {
-				a.LeftoverSounds[id], err = soundExists(ctx, at, fate.Sound)
-				return err
-			}
-			if err == nil {
-				a.BadSounds[id], err = checkSounds(ctx, at, post)
-			}
-			return err
-		})
-		a.Read[id] = !missing
-	}
-	if err != nil {
-		return a, fmt.Errorf("node %d about @%s: %w", n.Index, p.Name, err)
-	}
-	err = loadgen.Retry(ctx, stuckFor, func() error {
-		_, err := at.With(client.WithSession(p.session)).UserPosts(ctx, p.ID, social.PageRequest{Limit: 1})
-		return err
-	})
-	if err != nil {
-		a.Stuck = err.Error()
-	}
-	return a, nil
-}
-
-const (
-	queryWorkers   = 16          // people queried concurrently
-	lateRetryDelay = time.Second // pause before late answers are compared again
-)
-
-// Compare compares the answers of nodes about everybody with the journal, which must not change
-// meanwhile. It waits up to the given time for delayed effects. If each is set, it also reads every
-// post individually.
-func (c *Crowd) Compare(ctx context.Context, nodes []*loadgen.Node, each bool, within time.Duration) (*Expectation, *Verdict, error) {
-	x := Expect(c.Journal.Entries())
-	for deadline := time.Now().Add(within); ; {
-		answers, err := c.answers(ctx, x, nodes, each)
-		if err != nil {
-			return x, nil, err
-		}
-		v := Judge(x, answers)
-		final := slices.ContainsFunc(v.Faults, func(f Fault) bool { return f.Kind != Late })
-		if len(v.Faults) == 0 || final || time.Now().After(deadline) || loadgen.Pause(ctx, lateRetryDelay) != nil {
-			c.resetExcusedSessions(x, answers)
-			return x, v, nil
-		}
-	}
-}
-
-func (c *Crowd) answers(ctx context.Context, x *Expectation, nodes []*loadgen.Node, each bool) ([]Answers, error) {
-	people := c.Everybody()
-	answers := make([]Answers, len(people)*len(nodes))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(queryWorkers)
-	for i, p := range people {
-		var posts map[string]*Expected
-		if each && x.Users[p.ID] != nil {
-			posts = x.Users[p.ID].Posts
-		}
-		for j, n := range nodes {
-			group.Go(func() error {
-				a, err := Ask(ctx, n, p, posts)
-				if u := x.Users[p.ID]; u != nil && u.Excused && client.StatusOf(err) == http.StatusUnauthorized {
-					a, err = Answers{Node: n.Index, User: p.ID}, nil // the account is lost, which is permitted
-				}
-				answers[i*len(nodes)+j] = a
-				return err
-			})
-		}
-	}
-	return answers, group.Wait()
-}
-
-// resetExcusedSessions starts a new session for people whose old one is stuck because it contains a
-// write whose loss is excused.
-func (c *Crowd) resetExcusedSessions(x *Expectation, answers []Answers) {
-	for _, p := range c.Everybody() {
-		if slices.ContainsFunc(answers, func(a Answers) bool { return a.User == p.ID && a.Stuck != "" && x.Users[p.ID].Loss }) {
-			p.session = ""
-		}
-	}
-}
 
 // Fault is a wrong answer of a node.
 type Fault struct {
@@ -185,6 +24,8 @@ const (
 	Lost        = "lost"        // acknowledged but missing, or different from what was acknowledged
 	Resurrected = "resurrected" // acknowledged as deleted, but present
 	Unexpected  = "strange"     // it was never requested
+	Twice       = "twice"       // two attempts with one key have not become one post
+	Denied      = "denied"      // a 401 or a 404 for what all owners have
 	Diverged    = "divided"     // nodes that have converged answer differently
 	Stuck       = "stuck"       // a session that no node serves any more
 	Backwards   = "backwards"   // a session did not read what it had written
@@ -199,18 +40,15 @@ type Verdict struct {
 	Follows     int // pairs
 	Answers     int // compared
 	ExcusedLost int // items that differ from what was acknowledged because of a permitted loss
-	// Twice is the number of texts that are in two posts: two nodes that could not reach
-	// each other both accepted the post under one Idempotency-Key, and both posts stay.
-	Twice int
 
-	excused, twice map[string]bool
+	excused map[string]bool
 }
 
 // Judge compares all answers with what is expected.
 func Judge(x *Expectation, answers []Answers) *Verdict {
-	v := &Verdict{excused: map[string]bool{}, twice: map[string]bool{}}
+	v := &Verdict{excused: map[string]bool{}}
 	byUser := map[string][]Answers{}
-	for _, a := range answers {
+	for _, a := range v.withFirstIDs(x, answers) {
 		byUser[a.User] = append(byUser[a.User], a)
 	}
 	for id, u := range x.Users {
@@ -220,7 +58,7 @@ func Judge(x *Expectation, answers []Answers) *Verdict {
 			j := judge{v, u, a}
 			v.Answers += 1 + len(u.Posts) + len(u.Follows)
 			if j.account() {
-				j.posts()
+				j.posts(x)
 				j.follows()
 				j.followers(x)
 				j.home(x)
@@ -228,7 +66,7 @@ func Judge(x *Expectation, answers []Answers) *Verdict {
 			}
 		}
 	}
-	v.ExcusedLost, v.Twice = len(v.excused), len(v.twice)
+	v.ExcusedLost = len(v.excused)
 	v.Faults = slices.DeleteFunc(v.Faults, func(late Fault) bool { // do not also report a lost item as late
 		return late.Kind == Late && slices.ContainsFunc(v.Faults, func(f Fault) bool { return f.Kind == Lost && f.Thing == late.Thing })
 	})
@@ -236,6 +74,51 @@ func Judge(x *Expectation, answers []Answers) *Verdict {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.User, b.User), cmp.Compare(a.Thing, b.Thing), a.Node-b.Node)
 	})
 	return v
+}
+
+// withFirstIDs returns the answers with each post under the id that its author was given first, since any attempt
+// may be the one that stays. It reports the attempts that should not have stayed.
+func (v *Verdict) withFirstIDs(x *Expectation, answers []Answers) []Answers {
+	first := map[string]string{}
+	answers = slices.Clone(answers)
+	for i, a := range answers {
+		u := x.Users[a.User]
+		if u == nil {
+			continue
+		}
+		posts, seen := map[string]string{}, map[string]bool{}
+		for id, text := range a.Posts {
+			first[id] = u.firstID(id, text)
+			f := u.Posts[first[id]]
+			if _, has := posts[first[id]]; has || f == nil && seen[text] {
+				judge{v, u, a}.fault(Twice, first[id], "%q is there twice", text)
+			} else if first[id] != id && !f.Exists {
+				judge{v, u, a}.fault(Twice, first[id], "%q was deleted, but still exists as %s", text, id)
+			}
+			posts[first[id]], seen[text] = text, true
+		}
+		answers[i].Posts = posts
+	}
+	for i, a := range answers {
+		answers[i].Home = nil
+		for _, id := range a.Home {
+			answers[i].Home = append(answers[i].Home, cmp.Or(first[id], id))
+		}
+	}
+	return answers
+}
+
+// firstID returns the id that the user was given first for a post, or else the post's own.
+func (u *User) firstID(id, text string) string {
+	if u.Posts[id] != nil {
+		return id
+	}
+	for first, f := range u.Posts {
+		if f.Key == text || slices.Contains(f.Versions, text) {
+			return first
+		}
+	}
+	return id
 }
 
 // judge compares the answers of one node about one user.
@@ -267,37 +150,48 @@ func (j judge) account() bool {
 	return j.got.Known
 }
 
-func (j judge) posts() {
+func (j judge) posts(x *Expectation) {
 	for id, f := range j.user.Posts {
 		j.post(id, f)
+		for _, id := range append([]string{id}, f.Aliases...) {
+			if !f.Gone {
+				j.reactions(x, id, f)
+			}
+		}
 	}
-	seen := map[string]bool{}
 	for id, text := range j.got.Posts {
-		if j.user.Posts[id] == nil && !j.user.Maybe[text] && !j.isFirstAttempt(text) {
+		if j.user.Posts[id] == nil && !j.user.Maybe[text] {
 			j.fault(Unexpected, id, "a post that nobody made: %q", text)
 		}
-		if seen[text] {
-			j.twice[text] = true
-		}
-		seen[text] = true
 	}
 }
 
-// isFirstAttempt reports whether a post with a text may be the unanswered attempt before one that is lost. A node
-// repeats a post if it loses the coordinator, and only the repetition says that the first attempt must go.
-func (j judge) isFirstAttempt(text string) bool {
-	for id, f := range j.user.Posts {
-		if _, isListed := j.got.Posts[id]; text != "" && f.LostText == text && !isListed {
-			return true
+// reactions compares the likes and replies that one id of a post lists, where the journal permits one answer.
+func (j judge) reactions(x *Expectation, id string, f *Expected) {
+	if likes, asked := j.got.Likes[id]; asked {
+		for user, like := range f.Likes {
+			if listed := slices.Contains(likes, user); like.isSure() && !x.Users[user].Excused && listed != like.Exists {
+				j.fault(Late, id, "the like of @%s is listed: %t", x.Users[user].Name, listed)
+			}
 		}
 	}
-	return false
+	if replies, asked := j.got.Replies[id]; asked {
+		for _, reply := range f.Replies {
+			listed := slices.ContainsFunc(reply.Versions, func(text string) bool { return slices.Contains(replies, text) })
+			if reply.isSure() && !x.Users[reply.Author].Excused && listed != reply.Exists {
+				j.fault(Late, id, "the reply %q is listed: %t", reply.Key, listed)
+			}
+		}
+	}
 }
 
 func (j judge) post(id string, f *Expected) {
 	text, listed := j.got.Posts[id]
-	if read, asked := j.got.Read[id]; asked && read != listed {
-		j.fault(Diverged, id, "in the list of posts: %t; asked for by itself: %t", listed, read)
+	for _, given := range append([]string{id}, f.Aliases...) {
+		// An id may be lost with its attempt, while another attempt stays.
+		if read, asked := j.got.Read[given]; asked && read != listed && (read || !f.Excused) {
+			j.fault(Diverged, given, "in the list of posts: %t; asked for by itself: %t", listed, read)
+		}
 	}
 	if wrong := j.got.BadSounds[id]; wrong != "" && !f.Gone {
 		j.fault(Lost, id, "%s", wrong)
@@ -337,7 +231,7 @@ func (j judge) follows() {
 func (j judge) followers(x *Expectation) {
 	for id, u := range x.Users {
 		switch f, listed := u.Follows[j.user.ID], j.got.Followers[id]; {
-		case f == nil || u.Excused || f.Exists == f.Gone:
+		case f == nil || u.Excused || !f.isSure():
 		case listed != f.Exists:
 			j.fault(Late, id, "is listed as a follower: %t", listed)
 		}
@@ -356,12 +250,12 @@ func (j judge) home(x *Expectation) {
 	}
 	for author, u := range x.Users {
 		follow := cmp.Or(j.user.Follows[author], &Expected{Gone: true})
-		follows, unsure := follow.Exists || author == j.user.ID, follow.Exists == follow.Gone
+		follows, unsure := follow.Exists || author == j.user.ID, !follow.isSure()
 		for id, f := range u.Posts {
 			switch {
 			case shown[id] && !f.Exists:
 				j.fault(Resurrected, id, "a deleted post is in the home timeline")
-			case unsure:
+			case unsure, f.Parent != "": // home leaves out some replies
 			case shown[id] && !follows:
 				j.fault(Late, id, "the home timeline still has a post of @%s", u.Name)
 			case !shown[id] && !f.Gone && follows && id > oldest:

@@ -1,12 +1,10 @@
 package people
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"math"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -39,6 +37,8 @@ type Crowd struct {
 	Journal *Journal
 	Tally   *loadgen.Tally
 	Tries   int // per action, each at a random node
+	// ClockError returns the value for Entry.ClockError. Nil means that all clocks are right.
+	ClockError func() time.Duration
 
 	mu     sync.Mutex
 	people []*Person
@@ -52,12 +52,23 @@ type Person struct {
 	Follows  map[string]bool
 
 	token, session string
+	signUp         Entry
+	last           draft       // the post that was sent last
+	liked          string      // id of the post whose like was sent last
+	mayBeLocked    atomic.Bool // other people read it
 }
 
 // Note is a post that its author's client remembers, with the actions on it.
 type Note struct {
 	ID      string
+	alias   string // the last other id that a retry got
 	actions []Entry
+}
+
+// is reports whether a post is this one, under any id.
+func (n *Note) is(post social.Post) bool {
+	isVersion := func(e Entry) bool { return e.Text != "" && e.Text == post.Text }
+	return post.ID == n.ID || slices.ContainsFunc(n.actions, isVersion)
 }
 
 // Deleted reports whether the author has tried to delete the post.
@@ -92,6 +103,7 @@ func (c *Crowd) SignUp(ctx context.Context, via *loadgen.Nodes, name string) *Pe
 		return nil
 	}
 	p.ID, p.token, e.User = made.ID, made.Session.Token, made.ID
+	p.signUp = e
 	c.Journal.Add(e)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,89 +111,19 @@ func (c *Crowd) SignUp(ctx context.Context, via *loadgen.Nodes, name string) *Pe
 	return p
 }
 
-// Post creates a post. Its text must be unique.
-func (c *Crowd) Post(ctx context.Context, via *loadgen.Nodes, p *Person, text string) {
-	c.post(ctx, via, p, text, func(ctx context.Context, at *client.Client) (social.Post, int, error) {
-		made, err := at.Post(ctx, client.NewPost{Text: text, Key: text})
-		return made, math.MaxInt, err
-	})
-}
-
-// PostSound is Post with an audio file. Its text must be unique.
-func (c *Crowd) PostSound(ctx context.Context, via *loadgen.Nodes, p *Person, text string) {
-	c.post(ctx, via, p, text, func(ctx context.Context, at *client.Client) (made social.Post, copies int, err error) {
-		var reply client.Reply
-		sound, err := at.Upload(client.Capture(ctx, &reply), bytes.NewReader(SoundOf(text)), text)
-		if err == nil {
-			made, err = at.Post(ctx, client.NewPost{Text: text, Media: []string{sound.ID}})
-		}
-		return made, reply.Copies, err
-	})
-}
-
-// post creates a post by calling create, which also returns a number of copies. The journal records
-// the lower of that number and the post's own.
-func (c *Crowd) post(ctx context.Context, via *loadgen.Nodes, p *Person, text string, create func(context.Context, *client.Client) (social.Post, int, error)) {
-	var made social.Post
-	copies := 0
-	e, ok := c.write(ctx, via, p, Entry{Action: Post, Text: text}, func(ctx context.Context, at *client.Client) (err error) {
-		made, copies, err = create(ctx, at)
-		return err
-	})
-	e.Copies = min(e.Copies, copies)
-	if ok {
-		e.Post = made.ID
-		if len(made.Media) > 0 {
-			e.Sound = made.Media[0].URL
-		}
-		c.Journal.Add(e)
-		p.Posts = append(p.Posts, &Note{ID: made.ID, actions: []Entry{e}})
-		p.Posts = p.Posts[max(0, len(p.Posts)-kept):]
-	}
-}
-
-// Edit changes the text of a post.
-func (c *Crowd) Edit(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note, text string) {
-	c.change(ctx, via, p, n, Entry{Action: Edit, Text: text}, func(ctx context.Context, at *client.Client) error {
-		_, err := at.EditPost(ctx, n.ID, client.PostPatch{Text: text})
-		return err
-	})
-}
-
-// Delete deletes a post.
-func (c *Crowd) Delete(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note) {
-	c.change(ctx, via, p, n, Entry{Action: Delete}, func(ctx context.Context, at *client.Client) error { return at.DeletePost(ctx, n.ID) })
-}
-
-func (c *Crowd) change(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note, e Entry, do request) {
-	e.Post = n.ID
-	if e, ok := c.write(ctx, via, p, e, do); ok {
-		c.Journal.Add(e)
-		n.actions = append(n.actions, e)
-	}
-}
-
-// Follow makes a person follow or unfollow another.
-func (c *Crowd) Follow(ctx context.Context, via *loadgen.Nodes, p *Person, other string, follow bool) {
-	e, do := Entry{Action: Follow, Other: other}, (*client.Client).Follow
-	if !follow {
-		e.Action, do = Unfollow, (*client.Client).Unfollow
-	}
-	e, ok := c.write(ctx, via, p, e, func(ctx context.Context, at *client.Client) error { return do(at, ctx, p.ID, other) })
-	if ok {
-		c.Journal.Add(e)
-		p.Follows[other] = follow
-	}
-}
-
 type request = func(context.Context, *client.Client) error
 
 // write sends an action to one node after another until one acknowledges it, and returns its entry
 // for the journal. If the outcome of an attempt is unknown, it adds that to the journal
-// immediately, since that attempt may take effect even if a later one is acknowledged too.
+// itself, since that attempt may take effect even if a later one is acknowledged too.
 func (c *Crowd) write(ctx context.Context, via *loadgen.Nodes, p *Person, e Entry, do request) (Entry, bool) {
-	e.User, e.Begun = p.ID, c.Journal.Marks()
-	unknown := false
+	e.User, e.Begun, e.Sent = cmp.Or(e.User, p.ID), c.Journal.Marks(), c.Journal.now()
+	unknown, dropped := false, false
+	defer func() {
+		if e.Copies, e.Dropped = 0, dropped; unknown {
+			c.unknown(p, e)
+		}
+	}()
 	for try := range c.Tries {
 		if try > 0 && loadgen.Pause(ctx, pause<<(try-1)) != nil {
 			break
@@ -190,21 +132,22 @@ func (c *Crowd) write(ctx context.Context, via *loadgen.Nodes, p *Person, e Entr
 		reply, node, err := c.ask(watch(ctx, &sent), via, p, Writes, do)
 		e.Node = node
 		if err == nil {
-			e.Copies = reply.Copies
+			if e.Copies = reply.Copies; c.ClockError != nil {
+				e.ClockError = c.ClockError()
+			}
 			return e, reply.Copies > 0
 		}
 		status := client.StatusOf(err)
 		if status >= 400 && status < 500 && status != http.StatusTooManyRequests {
-			// A 404 for the author's own post is a fault if that post must exist.
-			if status == http.StatusNotFound && e.Post != "" && !(unknown && e.Action == Delete) {
-				c.checkOwnPost(p, e.Post, node, string(e.Action), false, "")
+			if status == http.StatusNotFound && !(unknown && e.Action == Delete) {
+				c.checkAbsence(p, e)
 			}
+			unknown = unknown || e.Action == Unlike // it also removes the like of a post that is hidden
 			break
 		}
 		refused := !sent.Load() && errors.Is(err, syscall.ECONNREFUSED)
-		if !refused && status != http.StatusTooManyRequests && !unknown {
-			unknown = true
-			c.unknown(p, e)
+		if !refused && status != http.StatusTooManyRequests {
+			unknown, dropped = true, dropped || status == 0
 		}
 	}
 	return e, false
@@ -245,6 +188,9 @@ func (c *Crowd) ask(ctx context.Context, via *loadgen.Nodes, p *Person, what str
 		c.Tally.Done(what, time.Since(begun))
 	case ctx.Err() != nil: // the run has ended
 	default:
+		if status == http.StatusUnauthorized && c.Journal.isEverywhere(p.signUp) {
+			c.Fault(Fault{Kind: Denied, Node: n.Index, User: p.Name, Thing: p.ID, Detail: "a valid token is refused"})
+		}
 		c.Tally.Failed(what, reason(err))
 		if status == 0 {
 			n.SetAside(avoid)
@@ -267,72 +213,6 @@ func reason(err error) string {
 		return "connection broken"
 	}
 	return "other"
-}
-
-// ReadPost reads a post that the person wrote, edited or deleted.
-func (c *Crowd) ReadPost(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note) {
-	var got social.Post
-	_, node, err := c.ask(ctx, via, p, Reads, func(ctx context.Context, at *client.Client) (err error) {
-		got, err = at.GetPost(ctx, n.ID)
-		return err
-	})
-	if err == nil || client.StatusOf(err) == http.StatusNotFound {
-		c.checkOwnPost(p, n.ID, node, "read", err == nil, got.Text)
-	}
-}
-
-// ReadHome reads the newest posts of the home timeline. The person's own posts must appear
-// immediately.
-func (c *Crowd) ReadHome(ctx context.Context, via *loadgen.Nodes, p *Person) {
-	var page social.Page[social.Post]
-	_, node, err := c.ask(ctx, via, p, Reads, func(ctx context.Context, at *client.Client) (err error) {
-		page, err = at.Home(ctx, social.PageRequest{})
-		return err
-	})
-	if err != nil {
-		return
-	}
-	shown, oldest := map[string]bool{}, ""
-	for _, post := range page.Items {
-		shown[post.ID], oldest = true, post.ID
-	}
-	for _, n := range p.Posts {
-		if page.Next == "" || oldest != "" && n.ID > oldest {
-			c.checkOwnPost(p, n.ID, node, "home", shown[n.ID], "")
-		}
-	}
-}
-
-// ReadOther reads what another person posted, which is compared once the cluster has
-// settled.
-func (c *Crowd) ReadOther(ctx context.Context, via *loadgen.Nodes, p *Person, other string) {
-	_, _, _ = c.ask(ctx, via, p, Reads, func(ctx context.Context, at *client.Client) error {
-		_, err := at.UserPosts(ctx, other, social.PageRequest{})
-		return err
-	})
-}
-
-// checkOwnPost compares an answer about a person's own post with what the person's session must
-// show. An empty text is not compared.
-func (c *Crowd) checkOwnPost(p *Person, id string, node int, asked string, exists bool, text string) {
-	at := slices.IndexFunc(p.Posts, func(n *Note) bool { return n.ID == id })
-	if at < 0 {
-		return
-	}
-	f := (&reader{marks: c.Journal.markEntries()}).post(p.Posts[at].actions)
-	detail := ""
-	switch {
-	case exists && !f.Exists:
-		detail = "the author reads a post that they deleted"
-	case !exists && !f.Gone:
-		detail = "the author does not find a post that they made"
-	case exists && text != "" && !slices.Contains(f.Versions, text):
-		detail = fmt.Sprintf("the author reads %q after %q", text, f.Versions)
-	}
-	if detail != "" {
-		c.Fault(Fault{Kind: Backwards, Node: node, User: p.Name, Thing: id,
-			Detail: fmt.Sprintf("%s (asked: %s, at %s, session %s)", detail, asked, time.Now().Format(time.TimeOnly), p.session)})
-	}
 }
 
 // Fault records a wrong answer.

@@ -127,8 +127,9 @@ func (r *Report) Print(w io.Writer) error {
 		line("without a reason", "%d confirmed with one copy, %d refused", r.count(oneCopy), r.count(refused))
 		line("resurrected", "%d", r.count(people.Resurrected))
 		line("stale session reads", "%d; stuck %d", r.count(people.Backwards), r.count(people.Stuck))
-		line("other wrong answers", "%d divided, %d strange, %d late; %d answers compared", r.count(people.Diverged), r.count(people.Unexpected), r.count(people.Late), v.Answers)
-		line("duplicate posts", "%d, from retries with one key on both sides of a split", v.Twice)
+		line("other wrong answers", "%d divided, %d strange, %d late, %d denied; %d answers compared",
+			r.count(people.Diverged), r.count(people.Unexpected), r.count(people.Late), r.count(people.Denied), v.Answers)
+		line("duplicate posts", "%d", r.count(people.Twice))
 	}
 	line("uncertain", "%d writes", r.Uncertain)
 	line("time to converge", "%s", settled(r.Settled))
