@@ -8,6 +8,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/ring"
 )
 
@@ -19,7 +20,12 @@ const (
 )
 
 // BulkProtocols returns the protocols that carry blocks, for bulk.Wrap.
-func BulkProtocols() []string { return []string{protoPut, protoGet} }
+func BulkProtocols() []string {
+	if fault.SkipPacing.IsOn() {
+		return nil
+	}
+	return []string{protoPut, protoGet}
+}
 
 // maxRequestIDs is the maximum number of block IDs in a request.
 const maxRequestIDs = 4096

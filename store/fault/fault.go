@@ -11,6 +11,7 @@ const (
 	AddWins Name = "add-wins" // a removal ends only the births that its coordinator has seen
 
 	// In store/blocks.
+	SkipPacing      Name = "skip-pacing"       // blocks are sent at once, ahead of rows
 	AckWithoutBlock Name = "ack-without-block" // a block is acknowledged but not stored
 	SkipBlockCopies Name = "skip-block-copies" // an owner does not fetch its missing blocks
 
@@ -18,6 +19,7 @@ const (
 	IgnoreChanges Name = "memo-ignores-changes" // a cached value is served after its rows have changed
 
 	// In store/replica.
+	ConfirmOneCopy      Name = "confirm-one-copy"       // a default write succeeds without a second copy
 	DropHint            Name = "drop-hint"              // a hint holder loses what it accepted
 	ReuseDot            Name = "reuse-dot"              // a dot is used twice
 	AckBeforeFsync      Name = "ack-before-fsync"       // a write is visible before its commit
@@ -36,6 +38,9 @@ const (
 
 	// In store/watermark.
 	SkipWatermark Name = "skip-watermark" // a page shows items although older ones are still on their way
+
+	// In services/accounts/users.
+	TrustUnchecked Name = "trust-unchecked" // a token is accepted if its account is unreachable
 
 	// In services/platform/paging.
 	FailPartialPages Name = "fail-partial-pages" // one unreachable item fails a page

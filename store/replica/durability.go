@@ -9,6 +9,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -38,7 +39,8 @@ func (rep *replicator) goalOf(ctx context.Context) goal {
 }
 
 func (rep *replicator) goalFor(durability int) goal {
-	return goal{durability: durability, takesOne: durability == 1 || rep.cfg.MinCopies() == 1}
+	takesOne := durability == 1 || rep.cfg.MinCopies() == 1 || fault.ConfirmOneCopy.IsOn()
+	return goal{durability: durability, takesOne: takesOne}
 }
 
 // wantedCopies returns how many copies a write waits for.

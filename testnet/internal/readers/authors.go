@@ -17,8 +17,6 @@ type post struct {
 	made    period
 	// texts has the last text that was acknowledged, and the later ones whose outcome is unknown.
 	texts []string
-	// isDropped means that a request for it got no response. Nobody else can know that, so it may exist twice.
-	isDropped bool
 	// mayBeDeleted means that its deletion was requested, and deleted is when that succeeded.
 	mayBeDeleted bool
 	deleted      time.Time
@@ -27,14 +25,22 @@ type post struct {
 // Chat has each author take some turns, a pause apart, while the reader's apps poll.
 func (c *Community) Chat(ctx context.Context, turns int, pause time.Duration) {
 	polling, stop := context.WithCancel(ctx)
-	var pollers, writers sync.WaitGroup
+	var pollers sync.WaitGroup
 	for _, p := range c.pollers {
 		pollers.Go(func() {
 			for wait := pause; sleep(polling, wait); wait += wait / 8 { // it slows down while the authors wait for a fault to end
-				_ = c.poll(ctx, p) // the next poll tries again
+				_ = c.poll(ctx, p, "") // the next poll tries again
 			}
 		})
 	}
+	c.Write(ctx, turns, pause)
+	stop()
+	pollers.Wait()
+}
+
+// Write is Chat while no app polls.
+func (c *Community) Write(ctx context.Context, turns int, pause time.Duration) {
+	var writers sync.WaitGroup
 	made := make([][]*post, len(c.authors))
 	for i, by := range c.authors {
 		writers.Go(func() {
@@ -55,8 +61,6 @@ func (c *Community) Chat(ctx context.Context, turns int, pause time.Duration) {
 		})
 	}
 	writers.Wait()
-	stop()
-	pollers.Wait()
 	c.posts = append(c.posts, slices.Concat(made...)...)
 }
 
@@ -70,7 +74,8 @@ func (c *Community) post(ctx context.Context, by account) *post {
 	p := &post{key: fmt.Sprint("post-", c.draw(1<<30)), by: by, made: period{from: time.Now()}}
 	p.texts = []string{c.newText(p.key)}
 	var made struct{ ID string }
-	r := request{line: "POST /v1/posts", by: by, key: p.key, body: object{"text": p.texts[0], "visibility": "public"}, out: &made, isDropped: &p.isDropped}
+	r := request{by: by, key: p.key, out: &made}
+	r.line, r.body = "POST /v1/posts", object{"text": p.texts[0], "visibility": "public"}
 	if c.draw(2) == 0 {
 		r.line, r.body = "POST /api/v1/statuses", object{"status": p.texts[0], "visibility": "public"}
 	}

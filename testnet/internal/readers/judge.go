@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -31,7 +30,7 @@ func (c *Community) Judge(ctx context.Context) {
 func (c *Community) firstFault(ctx context.Context) (rule, detail string) {
 	stored, err := c.stored(ctx)
 	for _, p := range c.pollers {
-		err = cmp.Or(err, c.poll(ctx, p))
+		err = cmp.Or(err, c.poll(ctx, p, ""))
 	}
 	if err != nil {
 		return SidesKeepServing, fmt.Sprint("without faults: ", err)
@@ -46,23 +45,27 @@ func (c *Community) firstFault(ctx context.Context) (rule, detail string) {
 
 // faultOf judges a post, given those that are stored with its key.
 func (c *Community) faultOf(ctx context.Context, p *post, stored []item) (rule, detail string) {
-	at := slices.IndexFunc(stored, func(it item) bool { return it.ID == p.id })
-	isLost, isOlder := at < 0 && !p.mayBeDeleted, at >= 0 && (!slices.Contains(p.texts, stored[at].Text) || !p.deleted.IsZero())
+	isLost := len(stored) == 0 && !p.mayBeDeleted
+	isOlder := len(stored) > 0 && (!slices.Contains(p.texts, stored[0].Text) || !p.deleted.IsZero())
 	switch {
 	case (isLost || isOlder) && c.cfg.LosesDisks:
 		return "", ""
-	case isLost, len(stored) > 1 && !p.isDropped:
+	case isLost, len(stored) > 1:
 		return PostedOnce, fmt.Sprintf("the posts with its key are %v", stored)
 	case isOlder:
-		return LaterRequestWins, fmt.Sprintf("it reads %q, want one of %q unless it is deleted", stored[at].Text, p.texts)
+		return LaterRequestWins, fmt.Sprintf("it reads %q, want one of %q unless it is deleted", stored[0].Text, p.texts)
+	case len(stored) == 1 && stored[0].ID != p.id && !c.cfg.LosesDisks:
+		if err := c.try(ctx, request{line: "GET /v1/posts/" + p.id, by: p.by}); err != nil {
+			return PostedOnce, fmt.Sprintf("it stays as %s, and its own ID gives %v", stored[0].ID, err)
+		}
 	}
 	for _, app := range c.pollers {
-		if !app.shown[p.id] && !p.mayBeDeleted && c.wasCalm(p.made) {
+		if !app.shown[p.key] && !p.mayBeDeleted && c.wasCalm(p.made) {
 			return PollingMissesNothing, c.explainMiss(ctx, app, p)
 		}
 	}
 	for _, l := range c.listeners {
-		if kind := l.lacks(p); kind != "" {
+		if kind := l.lacks(p, stored); kind != "" {
 			return StreamsDeliver, fmt.Sprintf("%s has sent neither %s nor a gap", l.path, kind)
 		}
 	}
@@ -72,9 +75,9 @@ func (c *Community) faultOf(ctx context.Context, p *post, stored []item) (rule, 
 // explainMiss tells an item that a poll has passed over from one that never entered its list.
 func (c *Community) explainMiss(ctx context.Context, app *poller, p *post) string {
 	fresh := &poller{path: app.path, bound: app.bound, shown: map[string]bool{}}
-	err := c.poll(ctx, fresh)
+	err := c.poll(ctx, fresh, "")
 	return fmt.Sprintf("%s with %s has never shown it; a new app finds it: %t (error: %v)",
-		app.path, app.bound, fresh.shown[p.id], err)
+		app.path, app.bound, fresh.shown[p.key], err)
 }
 
 // stored returns the authors' posts by their keys.
@@ -86,8 +89,7 @@ func (c *Community) stored(ctx context.Context) (map[string][]item, error) {
 			return nil, err
 		}
 		for _, it := range got.Items {
-			key, _, _ := strings.Cut(it.Text, " ")
-			all[key] = append(all[key], it)
+			all[it.key()] = append(all[it.key()], it)
 		}
 		if cursor = got.Next; cursor == "" {
 			return all, nil

@@ -89,10 +89,16 @@ func (l *listener) take(fields object) {
 }
 
 // lacks returns an event about a post that the stream still owes, or "". Deletions are not resumed.
-func (l *listener) lacks(p *post) string {
+// An event counts too if it has the ID under which the post is stored.
+func (l *listener) lacks(p *post, stored []item) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	at := func(kind string) time.Time { return l.got[event{kind, p.id}] }
+	at := func(kind string) time.Time {
+		if got, has := l.got[event{kind, p.id}]; has || len(stored) == 0 {
+			return got
+		}
+		return l.got[event{kind, stored[0].ID}]
+	}
 	switch {
 	case p.deleted.After(l.reloaded) && at(posted).After(l.opened) && at(deleted).IsZero():
 		return deleted

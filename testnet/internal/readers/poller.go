@@ -5,14 +5,15 @@ import (
 	"context"
 	"net/url"
 	"strconv"
+	"strings"
 )
 
 // poller is an app that keeps a list up to date.
 type poller struct {
 	path   string
-	bound  string // the parameter that it polls with: cursor, min_id or since_id
-	newest string // the value of that
-	shown  map[string]bool
+	bound  string          // the parameter that it polls with: cursor, min_id or since_id
+	newest string          // the value of that
+	shown  map[string]bool // by key
 }
 
 func newPollers() (all []*poller) {
@@ -29,9 +30,16 @@ func newPollers() (all []*poller) {
 // pageSize is small, so that pollers must page.
 const pageSize = 8
 
-// poll reads what is new, each page through any node. min_id and a cursor page upwards. With since_id, and at
-// first, it pages back from the top.
-func (c *Community) poll(ctx context.Context, p *poller) error {
+// Poll has each app poll once, on a node.
+func (c *Community) Poll(ctx context.Context, node string) {
+	for _, p := range c.pollers {
+		_ = c.poll(ctx, p, node) // the next poll tries again
+	}
+}
+
+// poll reads what is new on a node or, if that is "", each page through any. min_id and a cursor page upwards. With
+// since_id, and at first, it pages back from the top.
+func (c *Community) poll(ctx context.Context, p *poller, node string) error {
 	upwards := p.newest != "" && p.bound != "since_id"
 	query := url.Values{"limit": {strconv.Itoa(pageSize)}}
 	if p.newest != "" {
@@ -39,11 +47,12 @@ func (c *Community) poll(ctx context.Context, p *poller) error {
 	}
 	for top := ""; ; {
 		var got page
-		if err := c.try(ctx, request{line: "GET " + p.path + "?" + query.Encode(), by: c.reader, out: &got}); err != nil {
+		r := request{node: node, line: "GET " + p.path + "?" + query.Encode(), by: c.reader, out: &got}
+		if err := c.try(ctx, r); err != nil {
 			return err
 		}
 		for _, it := range got.Items {
-			p.shown[it.postID()] = true
+			p.shown[it.key()] = true
 		}
 		if len(got.Items) > 0 && (upwards || top == "") {
 			top = cmp.Or(got.Prev, got.Items[0].ID)
@@ -62,8 +71,9 @@ func (c *Community) poll(ctx context.Context, p *poller) error {
 	}
 }
 
-// Visit reads the reader's lists on every node that reaches the reader's account. Faults must have been noticed, and must not change meanwhile.
-func (c *Community) Visit(ctx context.Context) {
+// Visit reads the reader's lists on every node that reaches the reader's account. Mastodon's API may answer 503, but
+// only on a node that does not reach all data. Faults must have been noticed, and must not change meanwhile.
+func (c *Community) Visit(ctx context.Context, reachesAll func(node string) bool) {
 	for _, node := range c.cfg.Nodes() {
 		if c.try(ctx, request{node: node, line: "GET /v1/users/me", by: c.reader}) != nil {
 			continue
@@ -72,7 +82,8 @@ func (c *Community) Visit(ctx context.Context) {
 			"/v1/timelines/home", "/v1/timelines/public", "/v1/notifications", "/v1/users/me/following",
 			"/api/v1/timelines/home", "/api/v1/timelines/public", "/api/v1/notifications", "/api/v2/notifications", "/api/v1/accounts/" + c.reader.ID + "/following",
 		} {
-			if err := c.try(ctx, request{node: node, line: "GET " + path, by: c.reader}); err != nil {
+			err := c.try(ctx, request{node: node, line: "GET " + path, by: c.reader})
+			if err != nil && (reachesAll(node) || strings.HasPrefix(path, "/v1/") || !isPostponed(err)) {
 				c.fail(SidesKeepServing, "%s%s: %v", node, path, err)
 			}
 		}

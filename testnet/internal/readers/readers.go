@@ -15,11 +15,11 @@ import (
 
 // The rules that a cluster can break.
 const (
-	PollingMissesNothing = "polling-misses-nothing" // without a fault, an app that polls by ID is shown every item
+	PollingMissesNothing = "polling-misses-nothing" // an app that polls by ID is shown every item made without a fault
 	SidesKeepServing     = "sides-keep-serving"     // a node that reaches a reader's account serves the reader's lists
 	StreamsDeliver       = "streams-deliver"        // a stream sends each post, mention and deletion, or reports a gap
 	LaterRequestWins     = "later-request-wins"     // a failed request does not overwrite a later one
-	PostedOnce           = "posted-once"            // retries leave one post: that which was acknowledged
+	PostedOnce           = "posted-once"            // retries leave one post, and the acknowledged ID works
 	DatedRight           = "dated-right"            // one wrong clock dates no post
 )
 

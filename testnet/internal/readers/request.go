@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 )
 
@@ -69,11 +70,25 @@ func (c *Community) try(ctx context.Context, r request) error {
 		*r.isDropped = true
 	case err != nil:
 	case reply.StatusCode >= http.StatusMultipleChoices:
-		err = fmt.Errorf("%d %s", reply.StatusCode, body)
+		err = refusal{reply.StatusCode, reply.Header.Get("Retry-After"), string(body)}
 	case r.out != nil:
 		err = json.Unmarshal(body, r.out)
 	}
 	return err
+}
+
+// refusal is a response that is no success.
+type refusal struct {
+	status           int
+	retryAfter, body string
+}
+
+func (r refusal) Error() string { return fmt.Sprint(r.status, " ", r.body) }
+
+// isPostponed reports whether an error is a 503 that tells the app when to try again.
+func isPostponed(err error) bool {
+	r, _ := errors.AsType[refusal](err)
+	return r.status == http.StatusServiceUnavailable && r.retryAfter != ""
 }
 
 // insist repeats a request until it succeeds, and reports whether it has.
@@ -88,8 +103,16 @@ func (c *Community) insist(ctx context.Context, r request) bool {
 
 // item is a post or a notification, in either API.
 type item struct {
-	ID, Text     string
-	Post, Status *item
+	ID, Text, Content string
+	Post, Status      *item
+}
+
+var keyPattern = regexp.MustCompile(`post-\d+`)
+
+// key returns the key of the post that an item is, or is about.
+func (i *item) key() string {
+	post := cmp.Or(i.Post, i.Status, i)
+	return keyPattern.FindString(post.Text + post.Content)
 }
 
 // postID returns the ID of the post that an item is, or is about.

@@ -49,6 +49,8 @@ type Schedule struct {
 
 	// ReplaceAfter is --replace-after; 0 is never.
 	ReplaceAfter time.Duration `json:"replace_after,omitempty"`
+	// MinCopies is --min-copies; 0 is its default.
+	MinCopies int `json:"min_copies,omitempty"`
 }
 
 // Write writes the schedule to a file, one action per line.

@@ -21,16 +21,20 @@ const quickDelay = 50 * time.Millisecond
 type faultCount struct {
 	weight  atomic.Int64 // of all faults so far: 1 for a crash, 2 for any other
 	atCheck int64        // the weight when the cluster was last found healthy
+	isWhole atomic.Bool  // there is no fault of any kind, and no reason for a 503
 }
 
 func (c *faultCount) note(k kind) {
 	switch k.group {
-	case "", "bulk", "files", "objects", "jobs", "people", "apps", reading, "slow disks", "clocks":
+	case "", "bulk", "files", "objects", "jobs", "people", "apps", reading, contending, federating:
+		return
+	case "slow disks", "clocks":
 	case "crashes":
 		c.weight.Add(1)
 	default:
 		c.weight.Add(2)
 	}
+	c.isWhole.Store(false)
 }
 
 // promise returns a function that reports whether a write made now must still be visible.
@@ -76,7 +80,7 @@ func (w *world) asApp(a Action, do func(*app)) {
 	}
 }
 
-// ask sends a request such as "GET /path" to a node, and reports whether it was answered with 200.
+// ask sends a request such as "GET /path" to a node, and reports whether it has succeeded. out may be nil.
 func (p *app) ask(node int, line, contentType, body string, out any) bool {
 	method, path, _ := strings.Cut(line, " ")
 	var content io.Reader
@@ -93,7 +97,7 @@ func (p *app) ask(node int, line, contentType, body string, out any) bool {
 		return false
 	}
 	defer reply.Body.Close()
-	return reply.StatusCode == http.StatusOK && json.NewDecoder(reply.Body).Decode(out) == nil
+	return reply.StatusCode < http.StatusMultipleChoices && (out == nil || json.NewDecoder(reply.Body).Decode(out) == nil)
 }
 
 // appPost posts through one node, and reads through another.

@@ -61,6 +61,7 @@ func (w *world) check(Action) {
 	w.judgeIndexes()
 	w.judgePeople()
 	w.judgeApps()
+	w.judgeRevoked()
 	if w.audience != nil {
 		w.audience.Judge(context.Background())
 	}
@@ -77,6 +78,7 @@ func (w *world) check(Action) {
 	w.ledger.secure(disks)
 	w.shrunkTo, w.harmed = 0, nil
 	w.faults.atCheck = w.faults.weight.Load()
+	w.noteWhole()
 	w.crowd.Journal.Add(people.Entry{Action: people.Settled, Copies: disks})
 }
 
@@ -107,8 +109,8 @@ func (w *world) wrongClocks() *fault {
 	return nil
 }
 
-// speedUp frees all disks and makes them and all links fast. It returns the function that restores
-// the schedule's network conditions.
+// speedUp frees all disks, makes them and all links fast, and calls off the crashes that wait for a write. It returns
+// the function that restores the schedule's network conditions.
 func (w *world) speedUp() (restore func()) {
 	w.net.SetAll(simnet.Conditions{MinDelay: minDelay, MaxDelay: healedDelay})
 	for _, p := range w.peers {
@@ -116,6 +118,8 @@ func (w *world) speedUp() (restore func()) {
 		p.disk.FillToReserve(false)
 		p.blocks.Fill(false)
 		p.disk.Slow(0)
+		w.net.SetUplink(p.id, 0)
+		p.doom(false)
 	}
 	return func() { w.net.SetAll(w.options.Conditions()) }
 }

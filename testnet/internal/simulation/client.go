@@ -36,14 +36,13 @@ func key(row int) store.Key {
 // session is a client that makes one call at a time and sends back the session token it
 // received last.
 type session struct {
-	w            *world
-	name         string
-	queue        chan func()
-	token        string
-	ownWrites    []ownWrite
-	uploads      []*upload
-	objectWrites []objectWrite // since the last check
-	tasks        []task
+	w         *world
+	name      string
+	queue     chan func()
+	token     string
+	ownWrites []ownWrite
+	uploads   []*upload
+	tasks     []task
 }
 
 // ownWrite is a write of the session, with the key of its row.
@@ -82,9 +81,9 @@ func (w *world) putAndRemove(a Action) {
 	s := w.session(a)
 	s.queue <- func() {
 		a.N = 1
-		s.write(a, store.Mutation{Key: k, Op: store.Put, Value: value}, false)
+		_ = s.write(a, store.Mutation{Key: k, Op: store.Put, Value: value}, false)
 		a.Node = a.Peer
-		s.write(a, store.Mutation{Key: k, Op: store.Remove}, false)
+		_ = s.write(a, store.Mutation{Key: k, Op: store.Remove}, false)
 	}
 }
 
@@ -110,7 +109,7 @@ func (w *world) value() []byte {
 
 func (w *world) write(a Action, m store.Mutation, serial bool) {
 	s := w.session(a)
-	s.queue <- func() { s.write(a, m, serial) }
+	s.queue <- func() { _ = s.write(a, m, serial) }
 }
 
 func (w *world) read(a Action)   { s := w.session(a); s.queue <- func() { s.read(a, store.One) } }
@@ -119,6 +118,12 @@ func (w *world) quorum(a Action) { s := w.session(a); s.queue <- func() { s.read
 // call makes a call of a session on a node. It returns false if the node was down or went
 // down meanwhile, since the client then has no reply.
 func (s *session) call(a Action, request *store.Request, what string, do func(context.Context, *node.Node) error) (bool, error) {
+	return s.callWithin(callTime, a, request, what, do)
+}
+
+func (s *session) callWithin(
+	timeout time.Duration, a Action, request *store.Request, what string, do func(context.Context, *node.Node) error,
+) (bool, error) {
 	n, life := s.w.peer(a.Node).running()
 	if n == nil {
 		return false, nil
@@ -126,21 +131,26 @@ func (s *session) call(a Action, request *store.Request, what string, do func(co
 	if err := request.Resume(s.token); s.token != "" && err != nil {
 		s.w.trace.fail(SessionMonotonic, "%s: its token is refused: %v", s.name, err)
 	}
-	ctx, cancel := context.WithTimeout(store.WithRequest(context.Background(), request), callTime)
+	ctx, cancel := context.WithTimeout(store.WithRequest(context.Background(), request), timeout)
 	defer cancel()
-	hung := time.AfterFunc(callTime+hangTime, func() {
+	hung := time.AfterFunc(timeout+hangTime, func() {
 		s.w.trace.fail(Terminates, "%s: %s on %s has hung", s.name, what, n.ID())
 	})
 	defer hung.Stop()
+	judgeCopies := s.w.expectCopies(request.Durability == store.Default)
 	err := do(ctx, n)
 	if life.Err() != nil {
 		return false, nil
+	}
+	if copies, _ := request.Copies(); err == nil {
+		judgeCopies(copies, fmt.Sprintf("%s: %s on %s", s.name, what, n.ID()))
 	}
 	s.token = request.Token()
 	return true, err
 }
 
-func (s *session) write(a Action, m store.Mutation, serial bool) {
+// write returns the error of the reply, if there is one.
+func (s *session) write(a Action, m store.Mutation, serial bool) error {
 	l := s.w.ledger
 	request := &store.Request{Durability: a.N}
 	losses := l.now()
@@ -152,10 +162,10 @@ func (s *session) write(a Action, m store.Mutation, serial bool) {
 	seen := store.Seen{Partition: receipt.Partition, Dot: receipt.Dot}
 	s.w.trace.event("  %s wrote %s: %v on %d copies, replied %v, error %v", s.name, m.Key.Sort, receipt.Dot, receipt.Copies, replied, err)
 	stands := err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists)
-	if !replied || !stands || receipt.Dot.IsZero() {
-		return
+	if replied && stands && !receipt.Dot.IsZero() {
+		s.acknowledged(m, seen, promise{receipt.Copies, losses})
 	}
-	s.acknowledged(m, seen, promise{receipt.Copies, losses})
+	return err
 }
 
 // acknowledged records what a reply has promised.

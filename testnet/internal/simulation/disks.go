@@ -16,6 +16,46 @@ func (w *world) coordinated(p *peer, at store.Partition, d causal.Dot, rows []st
 	if f := w.ledger.coordinate(store.Seen{Partition: at, Dot: d}, rows); f != nil {
 		w.trace.fail(f.invariant, "%s makes %s", p.id, f.detail)
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.node != nil {
+		w.noteClockError(time.Since(p.node.Clock().Now()).Abs())
+	}
+	for _, e := range rows {
+		w.noteClockError(time.Until(e.Row.Time().Time()))
+	}
+	if p.doomed {
+		w.trace.event("  %s crashes with the only copy of %v", p.id, d)
+		p.doomed = false
+		p.life.end()
+		w.net.Crash(p.id)
+	}
+}
+
+func (w *world) noteClockError(d time.Duration) {
+	for known := w.clockError.Load(); int64(d) > known && !w.clockError.CompareAndSwap(known, int64(d)); {
+		known = w.clockError.Load()
+	}
+}
+
+// crashWriting makes a node crash when the next write that it coordinates is on its disk, and on no other.
+func (w *world) crashWriting(a Action) { w.peer(a.Node).doom(true) }
+
+func (p *peer) doom(doomed bool) {
+	if p != nil {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.doomed = doomed && p.life != nil
+	}
+}
+
+// stopCrashed stops what is left of the nodes that have crashed in a write.
+func (w *world) stopCrashed() {
+	for _, p := range w.peers {
+		if !p.up() {
+			w.stop(p)
+		}
+	}
 }
 
 func (w *world) crash(a Action) {
@@ -32,7 +72,8 @@ func (w *world) blackout(Action) {
 }
 
 func (w *world) restart(a Action) {
-	if p := w.peer(a.Node); p != nil && !p.up() {
+	p := w.peer(a.Node)
+	if p.doom(false); p != nil && !p.up() {
 		w.start(p)
 	}
 }

@@ -71,7 +71,10 @@ func (f *federation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n, life := f.w.peer(1 + f.roll(peers)).running()
 	reply := httptest.NewRecorder()
 	if n != nil {
-		n.Handler().ServeHTTP(reply, r)
+		judge := f.w.expectResponse(r, n.ID())
+		if n.Handler().ServeHTTP(reply, r); life.Err() == nil {
+			judge(reply)
+		}
 	}
 	if n == nil || life.Err() != nil {
 		w.WriteHeader(http.StatusBadGateway)

@@ -2,10 +2,13 @@ package simulation
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"math"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,11 +28,29 @@ type upload struct {
 }
 
 // upload stores a file. Files for the same row have the same content, and therefore share it.
-func (w *world) upload(a Action) {
-	s, f := w.session(a), &upload{text: fmt.Sprint("content ", a.Row)}
+func (w *world) upload(a Action) { w.uploadWithin(callTime, a, fmt.Sprint("content ", a.Row)) }
+
+// uploadLarge stores a file of many blocks, and gives a slow link the time for it.
+func (w *world) uploadLarge(a Action) {
+	content := make([]byte, max(a.N, 1)*1000)
+	_, _ = rand.NewChaCha8(sha256.Sum256(w.value())).Read(content) // it cannot fail
+	a.N = store.Default
+	w.uploadWithin(3*time.Minute, a, string(content))
+}
+
+// blocksOf returns the blocks of a file.
+func blocksOf(content string) (ids []store.BlockID) {
+	for block := range slices.Chunk([]byte(content), store.MaxBlock) {
+		ids = append(ids, store.BlockIDOf(block))
+	}
+	return ids
+}
+
+func (w *world) uploadWithin(timeout time.Duration, a Action, content string) {
+	s, f := w.session(a), &upload{text: content}
 	s.queue <- func() {
 		request, losses := &store.Request{Durability: a.N}, w.ledger.now()
-		replied, err := s.call(a, request, "an upload", func(ctx context.Context, n *node.Node) error {
+		replied, err := s.callWithin(timeout, a, request, "an upload", func(ctx context.Context, n *node.Node) error {
 			owner := social.NewID(uint16(key(a.Row).Slot), time.Now())
 			made, err := n.Files().Create(ctx, owner, strings.NewReader(f.text), math.MaxInt64)
 			if err != nil {
@@ -40,7 +61,8 @@ func (w *world) upload(a Action) {
 			return err
 		})
 		copies, _ := request.Copies()
-		w.trace.event("  %s uploaded %s %q: on %d copies, replied %v, error %v", s.name, f.id, f.text, copies, replied, err)
+		w.trace.event("  %s uploaded %s %.12q: on %d copies, replied %v, error %v",
+			s.name, f.id, f.text, copies, replied, err)
 		if replied && err == nil {
 			f.kept = promise{copies, losses}
 			s.uploads = append(s.uploads, f)
@@ -131,16 +153,19 @@ func (w *world) judgeFile(f *upload) *fault {
 	}
 	switch {
 	case isGone && !errors.Is(err, store.ErrNotFound):
-		return &fault{DeletedStaysDeleted, fmt.Sprintf("the removed file %s is %q, %v, on %s", f.id, text, err, reader.ID())}
+		return &fault{DeletedStaysDeleted, fmt.Sprintf("the removed %s is %.12q, %v, on %s", f.id, text, err, reader.ID())}
 	case isGone:
 		return nil
 	case err != nil || string(text) != f.text:
-		return &fault{AcknowledgedKept, fmt.Sprintf("the file %s is %q, %v, on %s, and was %q", f.id, text, err, reader.ID(), f.text)}
+		detail := fmt.Sprintf("the file %s is %.12q, %v, on %s, and was %.12q", f.id, text, err, reader.ID(), f.text)
+		return &fault{AcknowledgedKept, detail}
 	}
-	ring, block := w.ring(), store.BlockIDOf([]byte(f.text))
-	for _, p := range w.peers {
-		if p.up() && ring.Owns(p.id, ring.PartitionOf(block.Slot())) && !p.blocks.Has(block) {
-			return &fault{BlocksEqual, fmt.Sprintf("%s lacks the block of file %s", p.id, f.id)}
+	ring := w.ring()
+	for _, block := range blocksOf(f.text) {
+		for _, p := range w.peers {
+			if p.up() && ring.Owns(p.id, ring.PartitionOf(block.Slot())) && !p.blocks.Has(block) {
+				return &fault{BlocksEqual, fmt.Sprintf("%s lacks a block of file %s", p.id, f.id)}
+			}
 		}
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/services/fanout/rules"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -145,7 +146,9 @@ func (w *world) awaitFanout() *fault {
 func (w *world) unfinishedFanout() *fault {
 	for _, p := range w.peers {
 		if n, _ := p.running(); n != nil && !n.Fanout().Idle() {
-			return &fault{LogsEmpty, fmt.Sprintf("%s has changes left to derive or review", p.id)}
+			doubts, _, _ := n.Store().ScanIndex(context.Background(), store.IndexRange{Family: schema.FamilyInDoubt, Limit: 1})
+			return &fault{LogsEmpty, fmt.Sprintf("%s has changes to review, %d to derive, or one of these rows in doubt: %v",
+				p.id, int(n.Fanout().Pending()), doubts)}
 		}
 	}
 	return w.unequalOwners()

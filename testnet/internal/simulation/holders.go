@@ -25,6 +25,7 @@ func (w *world) lose(lost *peer) {
 		}
 	}
 	lost.vectors = nil
+	w.objects.loosen()
 	harmed := w.ledger.lose(losses, func(write store.Seen) bool {
 		return slices.ContainsFunc(others, func(p *peer) bool {
 			return p.vectors != nil && p.vectors[write.Partition].Contains(write.Dot)
@@ -62,9 +63,9 @@ func (w *world) mustExist(p promise, rows ...store.Key) bool {
 	return w.ledger.holds(p) || !slices.ContainsFunc(rows, w.ledger.hasLost)
 }
 
-// hasLostBlock reports whether the last disk with some content was lost.
+// hasLostBlock reports whether the last disk with a part of some content was lost.
 func (w *world) hasLostBlock(content string) bool {
-	return w.lostBlocks[store.BlockIDOf([]byte(content))]
+	return slices.ContainsFunc(blocksOf(content), func(id store.BlockID) bool { return w.lostBlocks[id] })
 }
 
 // noteVectors records which writes are on the peer's disk.

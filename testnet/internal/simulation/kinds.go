@@ -37,25 +37,41 @@ var kinds = map[string]kind{
 
 	"contend": {0, contending, "", nil, nil, (*world).contend},
 
-	"chat":  {0, reading, "turns", nil, nil, (*world).chat},
-	"visit": {0, reading, "", nil, nil, (*world).visit},
+	"chat":        {0, reading, "turns", nil, nil, (*world).chat},
+	"visit":       {0, reading, "", nil, nil, (*world).visit},
+	"chat-unread": {0, reading, "turns", nil, nil, (*world).chatUnread},
+	"poll":        {0, reading, "", nil, nil, (*world).poll},
+	"probe":       {0, reading, "", nil, nil, (*world).probe},
 
 	"upload":      {6, "files", "durability", nil, (*generator).durability, (*world).upload},
 	"remove-file": {3, "files", "durability", nil, (*generator).durability, (*world).removeFile},
 
-	"put-object":    {5, "objects", "durability", nil, (*generator).durability, (*world).putObject},
-	"copy-object":   {2, "objects", "durability", nil, (*generator).durability, (*world).copyObject},
-	"delete-object": {2, "objects", "durability", nil, (*generator).durability, (*world).deleteObject},
+	"put-object":    {3, "objects", "", nil, (*generator).object, (*world).putObject},
+	"create-object": {4, "objects", "", nil, (*generator).object, (*world).createObject},
+	"copy-object":   {2, "objects", "", nil, (*generator).object, (*world).copyObject},
+	"delete-object": {3, "objects", "", nil, (*generator).object, (*world).deleteObject},
+	"get-object":    {4, "objects", "", nil, (*generator).object, (*world).getObject},
 
 	"add-job": {6, "jobs", "durability", nil, (*generator).durability, (*world).addJob},
 	"work":    {4, "jobs", "durability", nil, (*generator).durability, (*world).work},
 
 	"sign-up":     {2, "people", "durability", nil, (*generator).person, (*world).signUp},
 	"follow":      {4, "people", "durability", nil, (*generator).pair, (*world).follow},
-	"unfollow":    {1, "people", "durability", nil, (*generator).pair, (*world).unfollow},
+	"unfollow":    {2, "people", "durability", nil, (*generator).pair, (*world).unfollow},
 	"post":        {8, "people", "durability", nil, (*generator).person, (*world).post},
 	"delete-post": {3, "people", "durability", nil, (*generator).person, (*world).deletePost},
 	"home":        {8, "people", "", nil, (*generator).person, (*world).home},
+
+	"retry-post":      {4, "people", "durability", nil, (*generator).person, (*world).retryPost},
+	"delete-last":     {1, "people", "durability", nil, (*generator).person, (*world).deleteLast},
+	"reply":           {2, "people", "durability", nil, (*generator).answer, (*world).reply},
+	"like":            {3, "people", "durability", nil, (*generator).answer, (*world).like},
+	"unlike":          {2, "people", "durability", nil, (*generator).person, (*world).unlike},
+	"lock":            {0, "people", "durability", nil, nil, (*world).lock},
+	"approve":         {2, "people", "durability", nil, (*generator).answer, (*world).approve},
+	"remove-follower": {1, "people", "durability", nil, (*generator).answer, (*world).removeFollower},
+	"change-password": {0, "people", "", nil, nil, (*world).changePassword},
+	"use-old-token":   {1, "people", "", nil, (*generator).client, (*world).useOldToken},
 
 	"app-post":   {6, "apps", "", nil, (*generator).app, (*world).appPost},
 	"app-rename": {3, "apps", "", nil, (*generator).app, (*world).appRename},
@@ -82,6 +98,10 @@ var kinds = map[string]kind{
 	"free-disk":  {8, "full disks", "", (*generator).someFull, (*generator).freeOne, (*world).free},
 	"slow-disk":  {3, "slow disks", "milliseconds", nil, (*generator).slowDisk, (*world).slowDisk},
 	"skew-clock": {3, "clocks", "seconds", nil, (*generator).skew, (*world).skew},
+
+	"crash-writing": {4, "crashes", "", (*generator).someUp, (*generator).crashWriting, (*world).crashWriting},
+	"slow-uplink":   {3, "slow uplinks", "kbit/s", (*generator).several, (*generator).slowUplink, (*world).slowUplink},
+	"upload-large":  {1, "slow uplinks", "kilobytes", nil, (*generator).largeFile, (*world).uploadLarge},
 
 	"cut":         {4, "cuts", "", (*generator).several, (*generator).two, (*world).cut},
 	"cut-one-way": {4, "one-way cuts", "", (*generator).several, (*generator).two, (*world).cutOneWay},
@@ -121,9 +141,13 @@ func (m *generator) putAndRemove(a *Action) {
 	a.Peer = 1 + (a.Node+m.rng.IntN(m.nodes-1))%m.nodes
 }
 
-// person draws one of the people, and the node that they use.
+// person draws one of the people, often the one who acted last, and the node that they use.
 func (m *generator) person(a *Action) {
-	a.Node, a.Session, a.N = m.running(), 1+m.rng.IntN(persons), m.copies()
+	if m.actor == 0 || m.rng.IntN(2) == 0 {
+		m.actor = 1 + m.rng.IntN(persons)
+		m.other = 1 + (m.actor+m.rng.IntN(persons-1))%persons
+	}
+	a.Node, a.Session, a.N = m.running(), m.actor, m.copies()
 }
 
 // app draws an app, the node that it uses, and the next one.
@@ -134,7 +158,33 @@ func (m *generator) app(a *Action) {
 // pair draws one of the people and, as the row, another.
 func (m *generator) pair(a *Action) {
 	m.person(a)
-	a.Row = 1 + (a.Session+m.rng.IntN(persons-1))%persons
+	a.Row = m.other
+}
+
+// answer draws a pair in which the other person acts.
+func (m *generator) answer(a *Action) {
+	m.pair(a)
+	m.actor, m.other = m.other, m.actor
+	a.Session, a.Row = m.actor, m.other
+}
+
+// object draws a client and, as the row, one of the objects.
+func (m *generator) object(a *Action) {
+	m.client(a)
+	a.Row = 1 + m.rng.IntN(len(keysOfObjects))
+}
+
+// crashWriting draws a node to go down, which the next client still uses.
+func (m *generator) crashWriting(a *Action) {
+	a.Node = m.takeDown()
+	m.next = a.Node
+}
+
+func (m *generator) slowUplink(a *Action) { a.Node, a.N = m.node(), 500<<m.rng.IntN(5) }
+
+func (m *generator) largeFile(a *Action) {
+	m.row(a)
+	a.N = 600 + m.rng.IntN(1400)
 }
 
 // forgotten draws a running node, and one that is down for it to forget.

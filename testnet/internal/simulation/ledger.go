@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -95,6 +96,13 @@ func (l *ledger) made(e store.Entry) *change {
 		}
 	}
 	return nil
+}
+
+// hasValue reports whether any node has made a session's put.
+func (l *ledger) hasValue(m store.Mutation) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.made(store.Entry{Key: m.Key, Row: crdt.Row{Births: []crdt.Birth{{Value: m.Value}}}}) != nil
 }
 
 // valueOf returns what a session's write put or edited, or nil.
@@ -225,9 +233,15 @@ func (l *ledger) ended(k store.Key, birth causal.Dot) (maybe, certainly bool) {
 	return l.end(k, birth)
 }
 
-func (l *ledger) end(k store.Key, birth causal.Dot) (maybe, certainly bool) {
+// end is ended for a caller that has locked l.mu. A write ends the births that it names, and those that are not
+// later than its RemovedAt.
+func (l *ledger) end(k store.Key, dot causal.Dot) (maybe, certainly bool) {
+	var born *crdt.Birth
 	for _, c := range l.rows[k] {
-		if slices.Contains(c.row.Removed, birth) {
+		born = cmp.Or(born, birth(c.row, dot))
+	}
+	for _, c := range l.rows[k] {
+		if slices.Contains(c.row.Removed, dot) || born != nil && born.Time <= c.row.RemovedAt {
 			maybe, certainly = true, certainly || l.sure(c.written)
 		}
 	}

@@ -87,6 +87,12 @@ func (w *world) slowLink(a Action) {
 	w.net.SetLink(w.id(a.Node), w.id(a.Peer), c)
 }
 
+// slowUplink limits the rate of all that a node sends.
+func (w *world) slowUplink(a Action) {
+	w.faulty = true
+	w.net.SetUplink(w.id(a.Node), max(a.N, 0)*1000/8)
+}
+
 func (w *world) lossyLink(a Action) {
 	w.faulty = true
 	c := w.options.Conditions()

@@ -71,6 +71,7 @@ func (w *world) forget(a Action) {
 		return
 	}
 	w.forgetSeenBirths(p)
+	w.objects.loosen()
 	if err := n.Store().Forget(p.id); err != nil {
 		w.trace.event("  %s is not forgotten: %v", p.id, err)
 	}

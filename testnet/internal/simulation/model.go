@@ -20,7 +20,7 @@ type fault struct{ invariant, detail string }
 func (l *ledger) judge(k store.Key, row crdt.Row) *fault {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, judge := range []func(store.Key, crdt.Row) *fault{l.judgeBirths, l.judgeFields} {
+	for _, judge := range []func(store.Key, crdt.Row) *fault{l.judgeBirths, l.judgeFields, l.judgeRemovals} {
 		if f := judge(k, row); f != nil {
 			f.detail = fmt.Sprintf("row %v: %s", k, f.detail)
 			return f
@@ -57,6 +57,16 @@ func (l *ledger) judgeBirth(k store.Key, c change, b crdt.Birth, found *crdt.Bir
 		return &fault{l.lost(c.written), fmt.Sprintf("birth %v %.12q is lost", b.Dot, b.Value)}
 	case found != nil && (!bytes.Equal(found.Value, b.Value) || found.Time != b.Time):
 		return &fault{DotsUnique, fmt.Sprintf("birth %v is %.12q, and was written as %.12q", b.Dot, found.Value, b.Value)}
+	}
+	return nil
+}
+
+// judgeRemovals checks that a row has the time of its latest removal. No run is so long that it may be forgotten.
+func (l *ledger) judgeRemovals(k store.Key, row crdt.Row) *fault {
+	for _, c := range l.rows[k] {
+		if row.RemovedAt < c.row.RemovedAt && l.sure(c.written) {
+			return &fault{l.lost(c.written), fmt.Sprintf("the time of the removal %v is lost", c.seen.Dot)}
+		}
 	}
 	return nil
 }

@@ -76,6 +76,29 @@ func TestModelReportsRowViolations(t *testing.T) {
 	}
 }
 
+func TestModelLetsARemovalEndTheBirthsThatAreNotLater(t *testing.T) {
+	t.Parallel()
+	k, early, late := key(1), born(1), born(2)
+	late.Time = 3
+	l := newLedger()
+	for i, row := range []crdt.Row{{Births: []crdt.Birth{early}}, {Births: []crdt.Birth{late}}, {RemovedAt: 2}} {
+		l.coordinate(store.Seen{Dot: dot(uint64(i + 1))}, []store.Entry{{Key: k, Row: row}})
+	}
+	for name, c := range map[string]struct {
+		row     crdt.Row
+		isRight bool
+	}{
+		"only the later birth": {crdt.Row{Births: []crdt.Birth{late}, RemovedAt: 2}, true},
+		"both births":          {crdt.Row{Births: []crdt.Birth{early, late}, RemovedAt: 2}, false},
+		"no birth":             {crdt.Row{RemovedAt: 2}, false},
+		"no removal":           {crdt.Row{Births: []crdt.Birth{late}}, false},
+	} {
+		if f := l.judge(k, c.row); c.isRight != (f == nil) {
+			t.Errorf("%s: %v", name, f)
+		}
+	}
+}
+
 func TestLedgerRejectsDuplicateDotsAndWrites(t *testing.T) {
 	t.Parallel()
 	l := newLedger()

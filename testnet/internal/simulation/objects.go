@@ -26,68 +26,98 @@ var keysOfObjects = []string{"a", "a/b", "c"}
 
 var bucket = social.Bucket{Owner: social.DerivedID(bucketSlot, time.Unix(0, 0), "owner"), Name: "shared"}
 
-// objectWrite is a session's change to an object: a put of content with this MD5, or a deletion if
-// that is "".
-type objectWrite struct {
-	key, content string
-	acknowledged bool // a reply confirmed it
+// errPresent refuses a put with If-None-Match.
+var errPresent = errors.New("the object exists")
+
+func objectKey(row int) string { return keysOfObjects[row%len(keysOfObjects)] }
+
+func (w *world) putObject(a Action) { w.putObjectIf(a, nil) }
+
+// createObject is a put with If-None-Match: *.
+func (w *world) createObject(a Action) {
+	w.putObjectIf(a, func(present *social.Object) error {
+		if present != nil {
+			return errPresent
+		}
+		return nil
+	})
 }
 
-func (w *world) putObject(a Action) {
-	text := string(w.value())
-	w.contents[sumOf([]byte(text))] = text
-	w.changeObject(a, func(_ context.Context, _ *node.Node, p *objectWrite) error {
-		p.content = sumOf([]byte(text))
-		return nil
-	}, func(ctx context.Context, n *node.Node, p objectWrite) error {
-		_, err := n.Objects().Put(ctx, bucket, social.Object{Key: p.key}, strings.NewReader(text), 1<<10, nil, nil)
-		return err
-	})
+func (w *world) putObjectIf(a Action, condition objects.Condition) {
+	text, s := string(w.value()), w.session(a)
+	op := &objectOp{key: objectKey(a.Row), content: sumOf([]byte(text)), writes: true, creates: condition != nil}
+	w.contents[op.content] = text
+	s.queue <- func() {
+		s.useObject(a, op, func(ctx context.Context, n *node.Node) error {
+			o, err := n.Objects().Put(ctx, bucket, social.Object{Key: op.key}, strings.NewReader(text), 1<<10, nil, condition)
+			op.file = o.File
+			return err
+		})
+	}
 }
 
 // copyObject copies the object of another key.
 func (w *world) copyObject(a Action) {
-	var from social.Object
-	w.changeObject(a, func(ctx context.Context, n *node.Node, p *objectWrite) (err error) {
-		from, err = n.Objects().Get(ctx, bucket, keysOfObjects[(a.Row+1)%len(keysOfObjects)])
-		p.content = from.ETag
-		return err
-	}, func(ctx context.Context, n *node.Node, p objectWrite) error {
-		_, err := n.Objects().Copy(ctx, from, bucket, social.Object{Key: p.key}, nil)
-		return err
-	})
+	s := w.session(a)
+	s.queue <- func() {
+		from := s.getObject(a, objectKey(a.Row+1))
+		if from.ETag == "" {
+			return
+		}
+		op := &objectOp{key: objectKey(a.Row), content: from.ETag, writes: true}
+		s.useObject(a, op, func(ctx context.Context, n *node.Node) error {
+			o, err := n.Objects().Copy(ctx, from, bucket, social.Object{Key: op.key}, nil)
+			op.file = o.File
+			return err
+		})
+	}
 }
 
 func (w *world) deleteObject(a Action) {
-	w.changeObject(a, func(context.Context, *node.Node, *objectWrite) error { return nil }, func(ctx context.Context, n *node.Node, p objectWrite) error {
-		return n.Objects().Delete(ctx, bucket, &objects.Deletion{Key: p.key})
-	})
+	s, op := w.session(a), &objectOp{key: objectKey(a.Row), writes: true}
+	s.queue <- func() {
+		s.useObject(a, op, func(ctx context.Context, n *node.Node) error {
+			return n.Objects().Delete(ctx, bucket, &objects.Deletion{Key: op.key})
+		})
+	}
 }
 
-// changeObject changes an object with do, unless prepare fails, and records the reply that the
-// session got.
-func (w *world) changeObject(a Action, prepare func(context.Context, *node.Node, *objectWrite) error, do func(context.Context, *node.Node, objectWrite) error) {
+func (w *world) getObject(a Action) {
 	s := w.session(a)
-	s.queue <- func() {
-		request := &store.Request{Durability: a.N}
-		p, begun := objectWrite{key: keysOfObjects[a.Row%len(keysOfObjects)]}, false
-		replied, err := s.call(a, request, "a change of an object", func(ctx context.Context, n *node.Node) error {
-			err := n.Objects().CreateBucket(ctx, bucket.Owner, bucket.Name, nil)
-			if err == nil || errors.Is(err, objects.ErrYours) {
-				err = prepare(ctx, n, &p)
-			}
-			if err != nil {
-				return err
-			}
-			begun = true
-			return do(ctx, n, p)
-		})
-		w.trace.event("  %s placed %q at %q: replied %v, error %v", s.name, p.content, p.key, replied, err)
-		if begun {
-			p.acknowledged = replied && err == nil
-			s.objectWrites = append(s.objectWrites, p)
+	s.queue <- func() { s.getObject(a, objectKey(a.Row)) }
+}
+
+// getObject returns the zero Object if there is none, or no answer.
+func (s *session) getObject(a Action, key string) (o social.Object) {
+	op := &objectOp{key: key}
+	s.useObject(a, op, func(ctx context.Context, n *node.Node) (err error) {
+		o, err = n.Objects().Get(ctx, bucket, key)
+		if op.content = o.ETag; errors.Is(err, objects.ErrNoObject) {
+			return nil
 		}
+		return err
+	})
+	return o
+}
+
+// useObject makes a call as S3's clients do, with neither a session nor a durability, and adds it to the history.
+func (s *session) useObject(a Action, op *objectOp, do func(context.Context, *node.Node) error) {
+	w, client := s.w, &session{w: s.w, name: s.name}
+	if !w.peer(a.Node).up() {
+		return
 	}
+	if op.writes {
+		_, _ = client.call(a, new(store.Request), "a new bucket", func(ctx context.Context, n *node.Node) error {
+			return n.Objects().CreateBucket(ctx, bucket.Owner, bucket.Name, nil) // mostly it exists
+		})
+	}
+	client.token, op.began = "", time.Now()
+	replied, err := client.call(a, new(store.Request), "a request for an object", do)
+	if op.isRefused = replied && errors.Is(err, errPresent); op.isRefused || replied && err == nil {
+		op.ended = time.Now()
+	}
+	w.trace.event("  %s: %v: replied %v, error %v", s.name, op, replied, err)
+	w.objects.add(*op)
 }
 
 func sumOf(content []byte) string {
@@ -96,9 +126,12 @@ func sumOf(content []byte) string {
 }
 
 // judgeObjects compares the objects with the replies that sessions got, while the sessions are
-// idle. Conflicting changes to one object from the two sides of a split may take propagationTime to
-// be resolved.
+// idle. The files of changes that were not confirmed may take propagationTime to be removed.
 func (w *world) judgeObjects() {
+	if wrong := w.objects.contradiction(); wrong != "" {
+		w.trace.fail(ObjectsConsistent, "%s", wrong)
+		return
+	}
 	deadline := time.Now().Add(propagationTime)
 	for {
 		f := w.wrongObject()
@@ -110,9 +143,6 @@ func (w *world) judgeObjects() {
 			return
 		}
 		time.Sleep(settlePoll)
-	}
-	for _, s := range w.sessions {
-		s.objectWrites = nil
 	}
 }
 
@@ -129,7 +159,8 @@ func (w *world) wrongObject() *fault {
 		if errors.Is(err, objects.ErrNoObject) {
 			o, err = social.Object{}, nil
 		}
-		if allowed := w.allowed(key); err != nil || !slices.Contains(allowed, o.ETag) {
+		isHarmed := slices.Contains(w.harmed, schema.Object(bucket.Owner, bucket.Name, key))
+		if allowed := w.objects.allowed(key, isHarmed); err != nil || !slices.Contains(allowed, o.ETag) {
 			return &fault{AcknowledgedKept, fmt.Sprintf("the object %q is %q, %v, on %s, and may be one of %q", key, o.ETag, err, reader.ID(), allowed)}
 		}
 		now[key] = o.ETag
@@ -139,11 +170,11 @@ func (w *world) wrongObject() *fault {
 		return &fault{CopiesRestored, err.Error()}
 	}
 	for _, f := range files {
-		if schema.IsKept(f.Row) && !slices.Contains(referred, f.Key.Sort) {
+		if schema.IsKept(f.Row) && !slices.Contains(referred, f.Key.Sort) && !w.objects.isUnconfirmed(f.Key.Sort) {
 			return &fault{FilesReferred, fmt.Sprintf("the file %s is kept, and no object has it", f.Key.Sort)}
 		}
 	}
-	w.objects = now
+	w.objects.restart(now)
 	return nil
 }
 
@@ -159,25 +190,4 @@ func readObject(n *node.Node, o social.Object) error {
 		err = fmt.Errorf("its content is %q", content)
 	}
 	return err
-}
-
-// allowed returns the contents that an object may have: any that a session wrote since the last
-// check, or the content at that check, unless a change was acknowledged since. If a write to its row
-// was lost, it may also be as it was, or absent.
-func (w *world) allowed(key string) (contents []string) {
-	if slices.Contains(w.harmed, schema.Object(bucket.Owner, bucket.Name, key)) {
-		contents = []string{w.objects[key], ""}
-	}
-	changed := false
-	for _, s := range w.sessions {
-		for _, p := range s.objectWrites {
-			if p.key == key {
-				contents, changed = append(contents, p.content), changed || p.acknowledged
-			}
-		}
-	}
-	if !changed {
-		contents = append(contents, w.objects[key])
-	}
-	return contents
 }

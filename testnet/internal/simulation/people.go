@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"iter"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -17,6 +19,7 @@ import (
 	"grapevine/node/ops/loadgen"
 	"grapevine/p2p"
 	"grapevine/testnet/internal/people"
+	"grapevine/testnet/internal/readers"
 )
 
 // propagationTime is the maximum time that the asynchronous effects of a write may take in a
@@ -27,6 +30,7 @@ const propagationTime = 2 * time.Minute
 var broken = map[string]string{
 	people.Lost: AcknowledgedKept, people.Resurrected: DeletedStaysDeleted, people.Unexpected: RowsEqualModel,
 	people.Diverged: Converged, people.Stuck: SessionMonotonic, people.Backwards: SessionMonotonic, people.Late: ConsequencesFollow,
+	people.Twice: readers.PostedOnce, people.Denied: readers.SidesKeepServing,
 }
 
 // person uses the nodes like an app: over HTTP, and with one request at a time.
@@ -92,11 +96,17 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	in, reply := httptest.NewRequest(r.Method, r.URL.RequestURI(), body), httptest.NewRecorder()
 	in = in.WithContext(r.Context())
 	in.Header = r.Header
+	judge := w.expectResponse(in, n.ID())
 	n.Handler().ServeHTTP(reply, in)
 	if life.Err() != nil {
 		return nil, io.ErrUnexpectedEOF // the client does not receive it
 	}
-	w.trace.event("  %s %s on %s: %d on %s copies", r.Method, r.URL.Path, n.ID(), reply.Code, cmp.Or(reply.Header().Get(client.HeaderCopies), "0"))
+	defer judge(reply)
+	w.trace.event("  %s %s on %s: %d on %s copies",
+		r.Method, r.URL.RequestURI(), n.ID(), reply.Code, cmp.Or(reply.Header().Get(client.HeaderCopies), "0"))
+	if w.trace.verbose {
+		w.trace.event("    %s", strings.TrimSpace(reply.Body.String()))
+	}
 	return reply.Result(), nil
 }
 
@@ -126,8 +136,11 @@ func (w *world) as(a Action, do func(ctx context.Context, via *loadgen.Nodes, me
 	}
 }
 
+// blame reports faults, and first those that are no mere consequence of another.
 func (w *world) blame(faults []people.Fault) {
-	for _, f := range faults {
+	rank := map[string]int{people.Diverged: 1, people.Late: 2}
+	byRank := func(a, b people.Fault) int { return rank[a.Kind] - rank[b.Kind] }
+	for _, f := range slices.SortedStableFunc(slices.Values(faults), byRank) {
 		w.trace.fail(broken[f.Kind], "%v", f)
 	}
 }
@@ -137,10 +150,18 @@ func (w *world) post(a Action) {
 	w.as(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person) { w.crowd.Post(ctx, via, me, text) })
 }
 
+// retryPost sends the person's last post again, with its key.
+func (w *world) retryPost(a Action) { w.as(a, w.crowd.Retry) }
+
 // deletePost deletes the person's oldest post that certainly still exists.
-func (w *world) deletePost(a Action) {
+func (w *world) deletePost(a Action) { w.deleteFirst(a, slices.All) }
+
+// deleteLast deletes the newest one.
+func (w *world) deleteLast(a Action) { w.deleteFirst(a, slices.Backward) }
+
+func (w *world) deleteFirst(a Action, order func([]*people.Note) iter.Seq2[int, *people.Note]) {
 	w.as(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person) {
-		for _, n := range me.Posts {
+		for _, n := range order(me.Posts) {
 			if !n.Deleted() {
 				w.crowd.Delete(ctx, via, me, n)
 				return
@@ -149,13 +170,44 @@ func (w *world) deletePost(a Action) {
 	})
 }
 
+// towards queues do for a person, with the ID of the other person that the row names, if that has an account.
+func (w *world) towards(a Action, do func(ctx context.Context, via *loadgen.Nodes, me *people.Person, other string)) {
+	w.as(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person) {
+		if other := w.person(a.Row).account(); other != nil && other != me {
+			do(ctx, via, me, other.ID)
+		}
+	})
+}
+
 func (w *world) follow(a Action)   { w.setFollow(a, true) }
 func (w *world) unfollow(a Action) { w.setFollow(a, false) }
 
 func (w *world) setFollow(a Action, follows bool) {
-	w.as(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person) {
-		if other := w.person(a.Row).account(); other != nil && other != me {
-			w.crowd.Follow(ctx, via, me, other.ID, follows)
+	w.towards(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person, other string) {
+		w.crowd.Follow(ctx, via, me, other, follows)
+	})
+}
+
+func (w *world) lock(a Action)           { w.as(a, w.crowd.Lock) }
+func (w *world) approve(a Action)        { w.towards(a, w.crowd.Approve) }
+func (w *world) removeFollower(a Action) { w.towards(a, w.crowd.RemoveFollower) }
+func (w *world) unlike(a Action)         { w.as(a, w.crowd.Unlike) }
+
+// like likes the last post of the other person.
+func (w *world) like(a Action) {
+	w.towards(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person, other string) {
+		if post := w.crowd.Journal.LastPost(other); post != "" {
+			w.crowd.Like(ctx, via, me, post)
+		}
+	})
+}
+
+// reply answers the last post of the other person.
+func (w *world) reply(a Action) {
+	text := string(w.value())
+	w.towards(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person, other string) {
+		if post := w.crowd.Journal.LastPost(other); post != "" {
+			w.crowd.Reply(ctx, via, me, post, text)
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"syscall"
 	"time"
 
@@ -62,10 +63,26 @@ func (w *world) chat(a Action) {
 	}
 }
 
+// chatUnread is chat while the apps are closed.
+func (w *world) chatUnread(a Action) {
+	if r := w.withReaders(); r != nil {
+		r.queue <- func() { r.Write(context.Background(), a.N, chatPause) }
+	}
+}
+
+// poll has all apps poll on one node.
+func (w *world) poll(a Action) {
+	if r := w.withReaders(); r != nil {
+		r.queue <- func() { r.Poll(context.Background(), "http://"+string(w.id(a.Node))) }
+	}
+}
+
 func (w *world) visit(Action) {
 	if r := w.withReaders(); r != nil {
-		time.Sleep(6 * time.Second) // until the faults have been noticed
-		r.Visit(context.Background())
+		time.Sleep(noticeTime)
+		r.Visit(context.Background(), func(url string) bool {
+			return w.reachesAll(w.named(p2p.NodeID(strings.TrimPrefix(url, "http://"))))
+		})
 	}
 }
 

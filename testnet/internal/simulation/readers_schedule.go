@@ -20,18 +20,24 @@ func (m *generator) episode() []Action {
 	later := time.Duration(1000+m.rng.IntN(5000)) * time.Millisecond
 	const hour, year = 3600, 365 * 24 * 3600
 	skew := Action{Kind: "skew-clock", Node: node, N: []int{2, 55, 2 * hour, year}[m.rng.IntN(4)] * (2*m.rng.IntN(2) - 1)}
-	switch m.rng.IntN(8) {
+	switch m.rng.IntN(10) {
 	case 0:
 		return []Action{chat, {Kind: "slow-disk", Node: node, N: m.rng.IntN(200)}, chat, {Kind: "quiet", N: 4}}
 	case 1, 2:
 		return []Action{chat, {Kind: "pause", Node: node, After: soon}, {Kind: "resume", Node: node, After: later}}
 	case 3:
-		return []Action{chat, {Kind: "crash", Node: node, After: soon}, {Kind: "visit"}}
+		return []Action{chat, {Kind: "crash", Node: node, After: soon}, {Kind: "visit"}, {Kind: "probe"}}
 	case 4:
 		return []Action{chat, skew, {Kind: "chat", N: 4, After: later}, {Kind: "quiet", N: 4}}
 	case 5:
 		return []Action{{Kind: "chat", N: 1}, {Kind: "crash", Node: node, After: later}, skew, {Kind: "restart", Node: node}, chat, {Kind: "quiet", N: 4}}
+	case 6:
+		return []Action{chat, {Kind: "crash-writing", Node: node, After: soon}, {Kind: "restart", Node: node, After: later}}
 	}
-	side := 1<<(node-1) | 1<<(node%m.nodes)
-	return []Action{chat, {Kind: "partition", N: side, After: soon}, {Kind: "visit"}, chat, {Kind: "quiet", N: 8}}
+	split := Action{Kind: "partition", N: 1<<(node-1) | m.rng.IntN(2)<<(node%m.nodes), After: soon}
+	if m.rng.IntN(2) == 0 {
+		poll := Action{Kind: "poll", Node: node, After: later - time.Second}
+		return []Action{{Kind: "chat-unread", N: 4}, {Kind: "quiet", N: 6}, split, poll, {Kind: "probe"}, chat, poll}
+	}
+	return []Action{chat, split, {Kind: "visit"}, chat, {Kind: "quiet", N: 8}}
 }

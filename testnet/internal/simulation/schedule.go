@@ -24,6 +24,9 @@ type generator struct {
 	down  []int // those of them that are down
 	full  []int // nodes with a full disk
 	last  int   // the row that was put last
+	next  int   // the node that the next client uses, or 0 for any
+
+	actor, other int // the person who acted last, and towards whom
 }
 
 // NewSchedule draws the schedule of a seed. It is the same for the same seed.
@@ -41,12 +44,18 @@ func NewSchedule(seed uint64) Schedule {
 	if seed%3 == 0 { // rows are evicted, and reads go to home nodes
 		s.RowCache = 8 << 10
 	}
+	if m.rng.IntN(3) == 0 { // a node that is alone goes on writing
+		s.MinCopies = 1
+	}
 	if seed%5 == 4 {
 		m.forReaders(&s)
 		return s
 	}
+	names, weights := m.swarm(seed%5 == 1)
+	if seed%5 == 1 {
+		s.Nodes, s.Acts = max(s.Nodes, copies), acquaint()
+	}
 	m.nodes = s.Nodes
-	names, weights := m.swarm()
 	for length := minActions + m.rng.IntN(maxActions-minActions); len(s.Acts) < length; {
 		name := names[m.weighted(weights)]
 		if when := kinds[name].when; when != nil && !when(m) {
@@ -64,6 +73,16 @@ func NewSchedule(seed uint64) Schedule {
 		m.reshape(&s)
 	}
 	return s
+}
+
+// acquaint returns actions after which all people have accounts, two of them locked, and a token is revoked.
+func acquaint() (acts []Action) {
+	for person := 1; person <= persons; person++ {
+		acts = append(acts, Action{Kind: "sign-up", Node: 1, Session: person})
+	}
+	return append(acts,
+		Action{Kind: "lock", Node: 1, Session: 1}, Action{Kind: "lock", Node: 1, Session: 2},
+		Action{Kind: "change-password", Node: 1, Session: 1}, Action{Kind: "check"})
 }
 
 // reshape has nodes replaced within seconds, and turns some of a schedule's reads into changes of the ring.
@@ -130,9 +149,13 @@ func (m *generator) delay() time.Duration {
 	return time.Duration(1+m.rng.IntN(30)) * time.Millisecond
 }
 
-// swarm chooses the kinds of actions: those without a group, and those of about half the groups.
-func (m *generator) swarm() (names []string, weights []int) {
+// swarm chooses the kinds of actions: those without a group, and those of about half the groups. A schedule
+// that is for people has crashes, and mostly their actions.
+func (m *generator) swarm(isForPeople bool) (names []string, weights []int) {
 	chosen := map[string]bool{federating: false, contending: false, reading: false, reshaping: false}
+	if isForPeople {
+		chosen["people"], chosen["crashes"] = true, true
+	}
 	for _, name := range Kinds() {
 		k := kinds[name]
 		if _, drawn := chosen[k.group]; !drawn {
@@ -140,6 +163,9 @@ func (m *generator) swarm() (names []string, weights []int) {
 		}
 		if k.group != "" && !chosen[k.group] {
 			continue
+		}
+		if isForPeople && k.group == "people" {
+			k.weight *= 4
 		}
 		names, weights = append(names, name), append(weights, k.weight)
 	}
@@ -177,6 +203,10 @@ func (m *generator) node() int { return 1 + m.rng.IntN(m.nodes) }
 
 // running draws a node that should be up, if there is one.
 func (m *generator) running() int {
+	if n := m.next; n != 0 {
+		m.next = 0
+		return n
+	}
 	for range 8 {
 		if n := m.node(); !slices.Contains(m.down, n) {
 			return n

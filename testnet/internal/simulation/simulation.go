@@ -38,6 +38,7 @@ func Run(s Schedule, out io.Writer, verbose bool) Result {
 		}
 		time.Sleep(a.After)
 		t.event("%v", a)
+		w.stopCrashed()
 		w.removeDeparted()
 		w.perform(a)
 		w.checkNewlyStarted()
@@ -68,6 +69,7 @@ func (w *world) begin() {
 	if w.federation != nil {
 		w.federation.begin()
 	}
+	w.noteWhole()
 }
 
 func (w *world) perform(a Action) {
@@ -76,8 +78,8 @@ func (w *world) perform(a Action) {
 		panic(fmt.Sprintf("simulation: there are no acts of kind %q", a.Kind))
 	}
 	before := w.faults.weight.Load()
-	if w.faults.note(k); w.audience != nil && w.faults.weight.Load() > before {
-		w.audience.Disturb()
+	if w.faults.note(k); w.audience != nil && w.faults.weight.Load() > before && w.confirmsAlone() {
+		w.audience.Disturb() // the others cannot know what a node that is alone has confirmed
 	}
 	k.do(w, a)
 }

@@ -82,13 +82,19 @@ func ringChanges() map[string]simulation.Schedule {
 			giveUp, readAll(1), writes),
 		"a node is replaced, and the others lose their disks one by one": replacing(schedule(4, writes,
 			[]act{{Kind: "crash", Node: 4}, wait, {Kind: "lose-disk", Node: 2}, {Kind: "lose-disk", Node: 3}})),
-		"both sides of a split change the ring while a like is undone": simulation.NewSchedule(61071),
-		"home is read as the owners are paused":                        simulation.NewSchedule(61063),
-		"a node leaves while another is down":                          simulation.NewSchedule(40577),
-		"the only owner that a departure has left loses its disk":      simulation.NewSchedule(61013),
-		"an object survives the loss of its partition":                 simulation.NewSchedule(151587),
-		"a job survives the disks that had its queue":                  simulation.NewSchedule(160512),
+		"both sides of a split change the ring while a like is undone": recorded(61071),
+		"home is read as the owners are paused":                        recorded(61063),
+		"a node leaves while another is down":                          recorded(40577),
+		"the only owner that a departure has left loses its disk":      recorded(61013),
+		"an object survives the loss of its partition":                 recorded(151587),
+		"a job survives the disks that had its queue":                  recorded(160512),
 	}
+}
+
+// recorded returns a random schedule that once failed. It is in a file, since a seed gives another schedule
+// whenever the kinds of actions change.
+func recorded(seed int) simulation.Schedule {
+	return testenv.Must(simulation.ReadSchedule(fmt.Sprintf("testdata/seed-%d.json", seed)))
 }
 
 func replacing(s simulation.Schedule) simulation.Schedule {

@@ -22,6 +22,10 @@ type Failure struct {
 // The invariants.
 const (
 	AcknowledgedKept    = "acknowledged-kept"     // a write on k copies survives the loss of k-1 disks
+	ConfirmedOnTwo      = "confirmed-on-two"      // a default write is confirmed only with two copies
+	LoneNodeRefuses     = "lone-node-refuses"     // a node that knows that it is alone writes nothing
+	RevokedCannotAct    = "revoked-cannot-act"    // no node accepts a token that all owners know to be revoked
+	ObjectsConsistent   = "objects-consistent"    // reads and conditions see the last confirmed change of an object
 	Converged           = "converged"             // all owners hold equal bytes and vectors
 	DeletedStaysDeleted = "deleted-stays-deleted" // rows that a write removed do not reappear
 	DotsUnique          = "dots-unique"           // no two writes share a dot

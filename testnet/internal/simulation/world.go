@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +62,9 @@ type world struct {
 	apps       []*app
 	faults     faultCount
 	crowd      *people.Crowd
-	objects    map[string]string // the content of objects at the last check, by key
+	objects    objectHistory
+	revoked    revokedTokens
+	clockError atomic.Int64      // the largest error of the time of a write so far, in nanoseconds
 	contents   map[string]string // of all objects so far, by MD5
 	web        *client.Client    // not bound to a node
 	follower   *follower         // of the change feed
@@ -98,6 +101,8 @@ type peer struct {
 	mu   sync.Mutex
 	node *node.Node // nil while down
 	life *life      // nil while down
+	// doomed means that it crashes as soon as it has synced a write that it coordinates.
+	doomed bool
 }
 
 // life is one run of a node: its context ends with it.
@@ -116,6 +121,7 @@ func newWorld(s Schedule, t *trace) *world {
 	w := &world{schedule: s, trace: t, ledger: newLedger(), options: options, net: simnet.New(options),
 		departures: make(chan *peer, queueLen), lostBlocks: map[store.BlockID]bool{}, contents: map[string]string{}}
 	w.crowd = &people.Crowd{Journal: people.NewJournal(io.Discard), Tally: loadgen.NewTally(), Tries: 1}
+	w.crowd.ClockError = func() time.Duration { return time.Duration(w.clockError.Load()) }
 	w.web = client.New("", client.WithHTTPClient(&http.Client{Transport: w}))
 	w.follower = newFollower(w)
 	w.clients.Go(w.follower.work)
@@ -184,6 +190,9 @@ func (p *peer) running() (*node.Node, *life) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.life == nil || p.life.Err() != nil {
+		return nil, nil
+	}
 	return p.node, p.life
 }
 
@@ -194,9 +203,11 @@ func (p *peer) up() bool {
 
 // start runs a node on the peer's disk.
 func (w *world) start(p *peer) {
+	w.stop(p) // it may have crashed in a write just now
 	cfg := config.Default("simulated")
 	cfg.PartitionBits, cfg.Copies, cfg.Weight = partitionBits, copies, p.weight
 	cfg.Zone, cfg.ReplaceAfter = p.zone, w.schedule.ReplaceAfter
+	cfg.MinCopies = cmp.Or(w.schedule.MinCopies, cfg.MinCopies)
 	if !p.bootstraps {
 		cfg.Join = []string{"node-1:7402"}
 	}
@@ -247,7 +258,7 @@ func (p *peer) live(n *node.Node) {
 func (w *world) stop(p *peer) {
 	p.mu.Lock()
 	n, l := p.node, p.life
-	p.node, p.life = nil, nil
+	p.node, p.life, p.doomed = nil, nil, false
 	p.mu.Unlock()
 	if n == nil {
 		return

@@ -42,10 +42,10 @@ func TestTheDeterministicBuild(t *testing.T) {
 		checkRepeats(t, h, simulation.NewSchedule(5))
 		checkRepeats(t, h, simulation.NewSchedule(6))
 	})
-	for mutation, schedule := range knownSchedules {
-		t.Run("detects "+mutation, func(t *testing.T) {
+	for name, schedule := range fixedSchedules() {
+		t.Run("detects "+name, func(t *testing.T) {
 			t.Parallel()
-			result, _, err := h.Run(t.Context(), simulation.Job{Schedule: schedule}, mutation)
+			result, _, err := h.Run(t.Context(), simulation.Job{Schedule: schedule}, mutationOf(name))
 			if err != nil || result.Failure == nil || result.Failure.Invariant == simulation.NoPanic {
 				t.Errorf("got %+v, %v; want a checker to notice the fault", result.Failure, err)
 			}
@@ -72,8 +72,8 @@ func checkRepeats(t *testing.T, h *Host, schedule simulation.Schedule) {
 func TestKnownSchedulesPassWithoutTheirFaults(t *testing.T) {
 	testenv.TakesLong(t)
 	t.Parallel()
-	for mutation, schedule := range knownSchedules {
-		t.Run(mutation, func(t *testing.T) {
+	for name, schedule := range fixedSchedules() {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				if failure := simulation.Run(schedule, nil, false).Failure; failure != nil {
@@ -161,15 +161,30 @@ func TestEveryDeliberateFaultIsTried(t *testing.T) {
 	t.Parallel()
 	// These have simulations of their own, in node/ops/backups and node/rotation.
 	tried := []string{"sweep-during-backup", "reuse-any-block", "switch-early"}
-	tried = slices.AppendSeq(append(tried, ignoreLease), maps.Keys(knownSchedules))
+	tried = append(tried, ignoreLease)
+	for name := range fixedSchedules() {
+		tried = append(tried, mutationOf(name))
+	}
 	for _, m := range mutations {
 		tried = append(tried, m.name)
 	}
 	declared := testenv.Must(Mutations(t.Context()))
 	slices.Sort(tried)
-	if !slices.Equal(tried, declared) {
+	if tried = slices.Compact(tried); !slices.Equal(tried, declared) {
 		t.Errorf("the tests try %v, but store/fault declares %v", tried, declared)
 	}
+}
+
+// fixedSchedules returns the schedules that each expose a deliberate fault. Their names begin with that of the fault.
+func fixedSchedules() map[string]simulation.Schedule {
+	all := maps.Clone(knownSchedules)
+	maps.Copy(all, brokenPromises)
+	return all
+}
+
+func mutationOf(name string) string {
+	mutation, _, _ := strings.Cut(name, ":")
+	return mutation
 }
 
 // knownSchedules has a schedule for each deliberate fault that is exposed by a few actions which
@@ -200,14 +215,14 @@ var knownSchedules = map[string]simulation.Schedule{
 	),
 	"keep-views": onNodes(5, postAfterEachRestart()...),
 	// A post from the other side of a split is older than the newest that a reader has seen.
-	"skip-late-posts": onNodes(3,
+	"skip-late-posts": withOneCopy(onNodes(3,
 		simulation.Action{Kind: "sign-up", Node: 1, Session: 1}, simulation.Action{Kind: "sign-up", Node: 1, Session: 2},
 		simulation.Action{Kind: "sign-up", Node: 1, Session: 3},
 		simulation.Action{Kind: "follow", Node: 2, Session: 1, Row: 2, After: 2 * time.Second}, simulation.Action{Kind: "follow", Node: 2, Session: 1, Row: 3},
 		simulation.Action{Kind: "partition", N: 1, After: 2 * time.Second}, simulation.Action{Kind: "post", Node: 1, Session: 2, After: 5 * time.Second},
 		simulation.Action{Kind: "post", Node: 2, Session: 3, After: 3 * time.Second}, simulation.Action{Kind: "home", Node: 2, Session: 1, After: time.Second},
 		simulation.Action{Kind: "heal", After: time.Second},
-	),
+	)),
 	// Moderators suspend an account that follows a member.
 	"skip-rejects": {Seed: 1, Nodes: 4, Federates: true, Acts: []simulation.Action{
 		{Kind: "remote-guest", Session: 1, Row: 1}, {Kind: "check"}, {Kind: "member-expel", Node: 1, Session: 1, Row: 1, N: 6},
@@ -215,10 +230,10 @@ var knownSchedules = map[string]simulation.Schedule{
 	"skip-relay": onNodes(5, cutFromEachPair()...),
 	// At its longest backoff, fan-out tries every 6 s or so, in a phase that depends on the scheduler. The two
 	// departures differ by half of that, so one falls between two attempts.
-	"drop-unfinished": onNodes(3, slices.Concat(
+	"drop-unfinished": withOneCopy(onNodes(3, slices.Concat(
 		signUpAll(), leaveDuringFanOut(2, "follow", 25*time.Second),
 		[]simulation.Action{{Kind: "join"}}, leaveDuringFanOut(4, "unfollow", 22*time.Second),
-	)...),
+	)...)),
 	// The home node is stuck in a write, so that it hands a post to another owner. It must still be stuck when it
 	// replies, about a second later.
 	"forget-session": inEveryOrder(func(home, _, _ int) []simulation.Action {
@@ -254,7 +269,7 @@ var knownSchedules = map[string]simulation.Schedule{
 		[]simulation.Action{{Kind: "check", After: time.Second}, {Kind: "quiet", N: 6}, {Kind: "lose-disk", Node: 3}, {Kind: "restart", Node: 3}},
 		slices.Repeat([]simulation.Action{{Kind: "read", Node: 1, Session: 1, Row: 1, After: 2 * time.Millisecond}}, 100),
 	)...),
-	"drop-marks-early": onNodes(3, slices.Concat(fetchRemovalsFirst(1, 2), fetchRemovalsFirst(2, 1))...),
+	"drop-marks-early": withOneCopy(onNodes(3, slices.Concat(fetchRemovalsFirst(1, 2), fetchRemovalsFirst(2, 1))...)),
 	// An isolated node has writes that no other has. Its weight is almost nothing, so a new node displaces it.
 	// The owners are slow to fetch those writes.
 	"drop-copy-early": onNodes(3, slices.Concat(
