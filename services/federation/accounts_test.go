@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -411,7 +412,9 @@ func TestBothSidesOfASplitAgreeOnTheAccountThatReplacesADeletedOne(t *testing.T)
 		for i := range m.Nodes {
 			var page social.Page[social.Post]
 			m.Expect(http.StatusOK, i, nil, "GET", "/v1/users/@"+old.Address+"/posts", nil, &page)
-			m.Equal("[second first]", textsOn(page, nil))
+			texts := textsOn(page, nil)
+			slices.Sort(texts) // a side that cannot tell whether it knows a post applies it after the heal
+			m.Equal("[first second]", texts)
 		}
 	})
 }

@@ -70,7 +70,7 @@ func TestFamilyDecidesWhetherALaggingOwnerAsksAMajority(t *testing.T) {
 	})
 }
 
-func TestDefaultsOfFamiliesNeedNoMajority(t *testing.T) {
+func TestOnlyAConfirmedMissNeedsAMajority(t *testing.T) {
 	withFarOwner(t, func(c *cluster, slot store.Slot) {
 		c.takesOne.Store(true)
 		kept, removed := store.Key{Slot: slot, Family: preferring, Sort: "k"}, store.Key{Slot: slot, Family: syncing, Sort: "k"}
@@ -80,8 +80,13 @@ func TestDefaultsOfFamiliesNeedNoMajority(t *testing.T) {
 		if got := c.value(request(), id(0), kept); got != "v" {
 			c.t.Errorf("the row is %q", got)
 		}
-		if _, err := c.on(id(0)).Get(request(), store.Key{Slot: slot, Family: confirming, Sort: "k"}); !errors.Is(err, store.ErrNotFound) {
+		missing := store.Key{Slot: slot, Family: confirming, Sort: "k"}
+		if _, err := c.on(id(0)).Get(request(), missing); !errors.Is(err, store.ErrUnavailable) {
 			c.t.Errorf("reading a missing row: %v", err)
+		}
+		writing := store.WithRequest(c.t.Context(), &store.Request{Writes: true})
+		if _, err := c.on(id(0)).Get(writing, missing); !errors.Is(err, store.ErrNotFound) {
+			c.t.Errorf("reading a missing row for a write with one copy: %v", err)
 		}
 		twice, _ := session(2, "")
 		if _, err := c.on(id(0)).Write(twice, edit(removed, 1, "v")); !errors.Is(err, store.ErrDurability) {

@@ -44,13 +44,19 @@ func (rp *readPath) awaitDemand(ctx context.Context, p store.Partition, d wire.D
 		return err
 	}
 	if d.Quorum {
-		anyNumber := d.Everyone || d.OneOfTwo && len(rp.placement.Load().sets[p].owners) == 1
-		return rp.fetchQuorum(ctx, p, anyNumber)
+		return rp.fetchQuorum(ctx, p, d.Everyone || d.OneOfTwo && rp.confirmsMissesAlone(ctx, p))
 	}
 	if d.Coordinator {
 		return rp.takeOver(ctx, p, d.Serial)
 	}
 	return nil
+}
+
+// confirmsMissesAlone reports whether an absence needs no majority: if the only other owner may have crashed, or for a
+// write that takes one copy, and so has asked each node to decide for itself.
+func (rp *readPath) confirmsMissesAlone(ctx context.Context, p store.Partition) bool {
+	takesOne := store.RequestOf(ctx).Confirms() && rp.replicator.goalOf(ctx).takesOne
+	return takesOne || len(rp.placement.Load().sets[p].owners) == 1
 }
 
 // readHere serves a read from this node's rows once its requirements are met. It checks again after
