@@ -18,6 +18,7 @@ import (
 	"grapevine/node/rotation"
 	"grapevine/p2p"
 	"grapevine/services/platform/secrets"
+	"grapevine/store"
 	"grapevine/store/memdb"
 	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
@@ -367,8 +368,10 @@ func TestANodeThatReachesNoOwnerSaysSoUntilTheNetworkIsFixed(t *testing.T) {
 		time.Sleep(time.Minute)
 		ada := s.SignUp(0, "ada")
 		s.Post(0, ada, "before")
+		s.AllowOneCopy()
 		heal := s.Split()
-		s.Do(0, ada, "POST", "/v1/posts", map[string]any{"text": "meanwhile"}, nil)
+		_, row := simcluster.UserRow(0)
+		s.Succeeds(s.Nodes[0].Store().Write(s.T.Context(), store.Write{Mutations: []store.Mutation{row}}))
 		problems := testenv.Must(s.Operator().Health(s.T.Context())).Problems
 		i := slices.IndexFunc(problems, func(p client.HealthProblem) bool { return p.Code == "owners_unreachable" })
 		if i < 0 || !strings.Contains(problems[i].Do, "fix the network") {

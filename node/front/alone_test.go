@@ -25,7 +25,8 @@ func TestANodeThatIsAloneSaysSoAndWritesAgainAsAdvised(t *testing.T) {
 					t.Errorf("a post: %d %s", refused.Code, refused.Body)
 				}
 				s.HomeShows(0, eve, "before")
-				if health := s.Send(0, simcluster.TheOperator(), "GET", "/v1/cluster/health", "").Body.String(); !strings.Contains(health, "--min-copies 1") {
+				health := s.Send(0, simcluster.TheOperator(), "GET", "/v1/cluster/health", "").Body.String()
+				if !strings.Contains(health, "--min-copies 1") {
 					t.Errorf("the node's health: %s", health)
 				}
 				s.Expect(201, 0, eve, "POST", "/v1/posts?durability=1", map[string]string{"text": "at my risk"}, nil)
