@@ -115,7 +115,7 @@ func TestStandingFollowsFromTheActionsOfBothSidesOfASplit(t *testing.T) {
 		hers, his := appealed("ada", 0), []social.NewAction{appealed("bob", 0), appealed("bob", 0)}
 		w.Settle()
 		heal := w.Split()
-		appealed("ada", 0)
+		w.Moderate(0, social.NewAction{Action: social.ActSilence, User: "@ada", Reason: "ads"})
 		w.Settle()
 		w.Moderate(1, hers) // later, and unaware of the second silence
 		for node, grant := range his {
