@@ -27,6 +27,9 @@ type crowd struct {
 	seed  uint64
 	// textOnly is set while some node runs a build without uploads, which answers them with 404.
 	textOnly atomic.Bool
+	// hasLikes makes people like the newest post. It may have been deleted, so a 404 is then no sign of a missing route.
+	hasLikes bool
+	newest   atomic.Pointer[string] // its ID
 }
 
 // actor is a client that acts for every n-th person.
@@ -76,15 +79,23 @@ func (c *actor) step(ctx context.Context) {
 	switch draw := c.rng.IntN(100); {
 	case draw < 5 && !c.textOnly.Load():
 		c.PostSound(ctx, c.nodes, p, c.text("sound"))
-	case draw < 30 || n == nil:
-		c.Post(ctx, c.nodes, p, c.text("post"))
+	case draw < 28 || n == nil:
+		if c.Post(ctx, c.nodes, p, c.text("post")); c.hasLikes && len(p.Posts) > 0 {
+			c.newest.Store(&p.Posts[len(p.Posts)-1].ID)
+		}
+	case draw < 30:
+		c.Retry(ctx, c.nodes, p)
 	case draw < 38 && !n.Deleted():
 		c.Edit(ctx, c.nodes, p, n, c.text("edit"))
 	case draw < 48 && !n.Deleted():
 		c.Delete(ctx, c.nodes, p, n)
 	case draw < 60 && other != p:
 		c.Follow(ctx, c.nodes, p, other.ID, !p.Follows[other.ID])
-	case draw < 80:
+	case draw < 65 && c.newest.Load() != nil:
+		c.Like(ctx, c.nodes, p, *c.newest.Load())
+	case draw < 68:
+		c.Unlike(ctx, c.nodes, p)
+	case draw < 82:
 		c.ReadPost(ctx, c.nodes, p, n)
 	case draw < 90:
 		c.ReadHome(ctx, c.nodes, p)

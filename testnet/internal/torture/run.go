@@ -76,7 +76,7 @@ func newRun(cfg Config) *run {
 // has the results until then. All nodes have ended when Run returns.
 func Run(ctx context.Context, cfg Config) (*Report, error) {
 	r := newRun(cfg)
-	r.jobLoad = &jobLoad{crowd: r.load}
+	r.jobLoad, r.load.hasLikes = &jobLoad{crowd: r.load}, true
 	r.env = []string{"GRAPEVINE_REPLACE_AFTER=15s"} // within many of the faults
 	return r.perform(ctx, r.steps)
 }

@@ -38,10 +38,13 @@ func (r *rig) crashUnconfirmed(ctx context.Context, index int) error {
 	defer acting.Wait()
 	all, nonce := r.load.Everybody(), time.Now().UnixMilli()
 	for i, p := range all {
-		if i%2 == 0 {
+		switch liked := r.load.newest.Load(); {
+		case i%2 == 0:
 			text := fmt.Sprintf("unconfirmed post %d of %s", nonce, p.Name)
 			acting.Go(func() { r.load.postTwice(ctx, victim, others, p, text, i%4 == 0) })
-		} else {
+		case i%4 == 1 && liked != nil:
+			acting.Go(func() { r.load.likeAndUndo(ctx, victim, others, p, *liked) })
+		default:
 			acting.Go(func() { r.load.followAndUndo(ctx, victim, others, p, all[i-1].ID) })
 		}
 	}
@@ -67,4 +70,11 @@ func (l *crowd) followAndUndo(ctx context.Context, first, second *loadgen.Nodes,
 	l.Follow(ctx, first, p, other, follow)
 	l.Follow(ctx, second, p, other, follow)
 	l.Follow(ctx, second, p, other, !follow)
+}
+
+// likeAndUndo likes a post on the first nodes, repeats that on the second, and undoes it there.
+func (l *crowd) likeAndUndo(ctx context.Context, first, second *loadgen.Nodes, p *people.Person, post string) {
+	l.Like(ctx, first, p, post)
+	l.Like(ctx, second, p, post)
+	l.Unlike(ctx, second, p)
 }
