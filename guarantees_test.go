@@ -13,7 +13,7 @@ import (
 // checks names what checks each guarantee: an invariant of the simulation, or a test. A guarantee is a bold
 // beginning of a paragraph or list item in docs/guarantees.md, or a section without one.
 var checks = map[string]string{
-	"A confirmed write survives a crash and the loss of a disk": "acknowledged-kept",
+	"A confirmed write survives a crash and the loss of a disk": "acknowledged-kept confirmed-on-two",
 	"The community stays up when a node fails":                  "sides-keep-serving",
 	"Retrying is safe":                                         "posted-once",
 	"You see your own changes at once":                         "session-monotonic",
@@ -24,12 +24,16 @@ var checks = map[string]string{
 	"After a failure, all copies become identical again":       "converged",
 	"You can add and remove nodes while the cluster serves":    "acknowledged-kept copies-restored",
 
+	"Unreachable is not deleted":          "TestALikeOutlastsASplitThatLeavesItsPostOnHintHolders",
+	"Who cannot be checked cannot act":    "revoked-cannot-act",
+	"A removal is remembered for 30 days": "TestAForgottenNodeBringsNoPutWhoseRemovalMayBeForgottenToo",
+
 	"What can be lost":                                            "acknowledged-kept",
 	"What returns 503":                                            "TestMastodonListsWaitOnlyForAFreshFailure",
 	"Every side of a split serves lists":                          "sides-keep-serving",
 	"An abandoned request never overwrites a later one":           "later-request-wins TestAnAbandonedRemovalDoesNotEndALaterBlockOrMute",
 	"A name that is unreachable is mentioned later":               "streams-deliver TestANameOnTheOtherSideOfASplitIsMentionedAfterTheHeal",
-	"A retried post stays once":                                   "posted-once",
+	"One key, one post":                                           "posted-once",
 	"You read your own writes":                                    "session-monotonic",
 	"Mastodon apps read their own writes":                         "session-monotonic",
 	"Concurrent requests take effect one after another":           "reads-validated TestConcurrentRequestsLoseNoChangeAndPassNoLimit",
