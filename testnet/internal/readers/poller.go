@@ -72,8 +72,8 @@ func (c *Community) poll(ctx context.Context, p *poller, node string) error {
 }
 
 // Visit reads the reader's lists on every node that reaches the reader's account. Mastodon's API may answer 503, but
-// only on a node that does not reach all data. Faults must have been noticed, and must not change meanwhile.
-func (c *Community) Visit(ctx context.Context, reachesAll func(node string) bool) {
+// only on a node that may lack something. Faults must have been noticed, and must not change meanwhile.
+func (c *Community) Visit(ctx context.Context, seesAll func(node string) bool) {
 	for _, node := range c.cfg.Nodes() {
 		if c.try(ctx, request{node: node, line: "GET /v1/users/me", by: c.reader}) != nil {
 			continue
@@ -83,7 +83,7 @@ func (c *Community) Visit(ctx context.Context, reachesAll func(node string) bool
 			"/api/v1/timelines/home", "/api/v1/timelines/public", "/api/v1/notifications", "/api/v2/notifications", "/api/v1/accounts/" + c.reader.ID + "/following",
 		} {
 			err := c.try(ctx, request{node: node, line: "GET " + path, by: c.reader})
-			if err != nil && (reachesAll(node) || strings.HasPrefix(path, "/v1/") || !isPostponed(err)) {
+			if err != nil && (seesAll(node) || strings.HasPrefix(path, "/v1/") || !isPostponed(err)) {
 				c.fail(SidesKeepServing, "%s%s: %v", node, path, err)
 			}
 		}

@@ -87,16 +87,10 @@ func (w *world) probe(Action) {
 }
 
 func (w *world) probeRow(p *peer, k store.Key) {
-	var others []p2p.NodeID
-	for _, o := range w.peers {
-		if o != p {
-			others = append(others, o.id)
-		}
-	}
 	m := store.Mutation{Key: k, Op: store.Put, Value: w.value()}
 	began := time.Now()
 	err := (&session{w: w, name: "a probe"}).write(Action{Node: p.number}, m, false)
-	switch mustAccept := w.reached(p, others) > 0 || w.confirmsAlone(); {
+	switch mustAccept := w.reached(p, w.ids()) > 1 || w.confirmsAlone(); {
 	case mustAccept && err != nil:
 		w.trace.fail(readers.SidesKeepServing, "%s refuses to write %s: %v", p.id, k.Sort, err)
 	case time.Since(began) > answerTime:
@@ -134,12 +128,21 @@ func (w *world) reached(p *peer, nodes []p2p.NodeID) (n int) {
 	return n
 }
 
-// reachesAll reports whether a node reaches an owner of each partition.
-func (w *world) reachesAll(p *peer) bool {
+// seesAll reports whether a node can know all that was confirmed: it reaches an owner of each partition, and there are
+// no two other nodes that could confirm a write without it.
+func (w *world) seesAll(p *peer) bool {
 	for id := range store.Partition(1 << partitionBits) {
 		if w.reached(p, w.ring().Owners(id)) == 0 {
 			return false
 		}
 	}
-	return true
+	return w.reached(p, w.ids()) >= len(w.peers)-1
+}
+
+// ids returns the identities of all peers.
+func (w *world) ids() (ids []p2p.NodeID) {
+	for _, p := range w.peers {
+		ids = append(ids, p.id)
+	}
+	return ids
 }

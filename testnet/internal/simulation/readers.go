@@ -81,7 +81,7 @@ func (w *world) visit(Action) {
 	if r := w.withReaders(); r != nil {
 		time.Sleep(noticeTime)
 		r.Visit(context.Background(), func(url string) bool {
-			return w.reachesAll(w.named(p2p.NodeID(strings.TrimPrefix(url, "http://"))))
+			return w.seesAll(w.named(p2p.NodeID(strings.TrimPrefix(url, "http://"))))
 		})
 	}
 }
