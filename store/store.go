@@ -227,7 +227,7 @@ type Rows interface {
 	// Request. It sends one request to each coordinator involved. Unless urgent is set, replication
 	// may be delayed by tens of milliseconds to batch messages. It calls done, possibly
 	// concurrently, with the index and result of each write as soon as that is known, and returns
-	// after the last. The writes wait as with WaitCopies.
+	// after the last. The writes wait as with WaitCopies, and their removals are OnlySeen.
 	WriteMany(ctx context.Context, ws []Write, urgent bool, done func(int, error))
 }
 

@@ -19,6 +19,7 @@ func TestPostReachesFollowerAddedAcrossSplit(t *testing.T) {
 	for _, lasted := range []time.Duration{5 * time.Second, 3 * time.Hour} {
 		t.Run(fmt.Sprint("for ", lasted), func(t *testing.T) {
 			simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+				s.AllowOneCopy()
 				var authors, readers [12]*simcluster.Account
 				for i := range authors {
 					authors[i], readers[i] = s.SignUp(0, fmt.Sprint("ada", i)), s.SignUp(1, fmt.Sprint("bob", i))

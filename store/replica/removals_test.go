@@ -75,6 +75,20 @@ func TestCleanupLeavesNothingAndEndsOnlyWhatItSees(t *testing.T) {
 	})
 }
 
+func TestBackgroundRemovalsLeaveNothingWhoeverCoordinatesThem(t *testing.T) {
+	simulate(t, 5, lan, func(c *cluster) {
+		k := switchKey("row")
+		for _, n := range c.running() {
+			n.store.WriteMany(c.t.Context(), []store.Write{put(k, "v")}, true, func(int, error) {})
+			c.settle()
+			c.exists(k, true)
+			n.store.WriteMany(c.t.Context(), []store.Write{remove(k)}, true, func(int, error) {})
+			c.settle()
+			c.wantStoredRows(0)
+		}
+	})
+}
+
 func TestTheChangeLogHasARemovalOnlyWhereThereWasSomethingToRemove(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		late, never := switchKey("late"), switchKey("never")

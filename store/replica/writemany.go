@@ -63,6 +63,9 @@ func (wp *writePath) groupWrites(ws []store.Write) (all []*writeGroup) {
 	coordinator, open := wp.coordinators(), map[p2p.NodeID]*writeGroup{}
 	for i, w := range ws {
 		var node p2p.NodeID
+		for j := range w.Mutations {
+			w.Mutations[j].OnlySeen = w.Mutations[j].Op == store.Remove
+		}
 		p, size, err := wp.admit(&w)
 		if err == nil && !w.Serial {
 			node = coordinator(p)
@@ -216,6 +219,7 @@ func (r writesRequest) decode() (ws []store.Write, err error) {
 				return nil, wire.ErrMalformed
 			}
 			ws[i].Mutations[j] = store.Mutation{Key: k, Op: m.Op, If: m.If, Value: m.Value, Fields: m.Fields, Ends: m.Ends}
+			ws[i].Mutations[j].OnlySeen = m.Op == store.Remove // as all of WriteMany
 		}
 	}
 	return ws, nil
