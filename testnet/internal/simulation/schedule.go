@@ -51,8 +51,9 @@ func NewSchedule(seed uint64) Schedule {
 		m.forReaders(&s)
 		return s
 	}
-	names, weights := m.swarm(seed%5 == 1)
-	if seed%5 == 1 {
+	isForPeople := seed%5 == 1
+	names, weights := m.swarm(isForPeople)
+	if isForPeople {
 		s.Nodes, s.Acts = max(s.Nodes, copies), acquaint()
 	}
 	m.nodes = s.Nodes
@@ -63,7 +64,9 @@ func NewSchedule(seed uint64) Schedule {
 		}
 		a := Action{Kind: name, After: m.pause()}
 		kinds[name].draw(m, &a)
-		s.Acts = append(s.Acts, a)
+		if s.Acts = append(s.Acts, a); isForPeople && name == "crash-writing" {
+			s.Acts = append(s.Acts, m.secondThoughts()...)
+		}
 	}
 	if seed%7 == 3 { // only some, because RSA is slow
 		m.federate(&s)
@@ -83,6 +86,26 @@ func acquaint() (acts []Action) {
 	return append(acts,
 		Action{Kind: "lock", Node: 1, Session: 1}, Action{Kind: "lock", Node: 1, Session: 2},
 		Action{Kind: "change-password", Node: 1, Session: 1}, Action{Kind: "check"})
+}
+
+// secondThoughts draws what a person does on a node that is about to crash, and undoes before that returns.
+// Independent draws rarely come so close.
+func (m *generator) secondThoughts() []Action {
+	do := Action{}
+	m.pair(&do)
+	undo := Action{After: 6 * time.Second, Node: m.running(), Session: do.Session, Row: do.Row}
+	switch m.rng.IntN(4) {
+	case 0:
+		do.Kind, undo.Kind = "follow", "unfollow"
+	case 1:
+		do.Kind, undo.Kind, undo.Session, undo.Row = "follow", "remove-follower", do.Row, do.Session
+	case 2:
+		do.Kind, undo.Kind = "like", "unlike"
+	default:
+		do.Kind, undo.Kind = "post", "retry-post"
+		return []Action{do, undo, {Kind: "delete-last", Node: undo.Node, Session: do.Session}, {Kind: "quiet", N: 1}}
+	}
+	return []Action{do, undo, {Kind: "quiet", N: 1}}
 }
 
 // reshape has nodes replaced within seconds, and turns some of a schedule's reads into changes of the ring.
