@@ -254,7 +254,7 @@ func withoutWorkers(t *testing.T, s *browsertest.Fixture) {
 
 func TestAPostIsSentOnceIfItsNodeDiesAfterWriting(t *testing.T) {
 	t.Parallel()
-	cluster := browsertest.NewCluster(t, 3, browsertest.WithWorker)
+	cluster := browsertest.NewCluster(t, 4, browsertest.WithWorker)
 	s := &browsertest.Fixture{Browser: browsertest.Chromium(t), Cluster: cluster}
 	a := s.Join(t, "ada")
 	p, x := s.Behind(a, "/home")
