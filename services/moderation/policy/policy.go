@@ -129,6 +129,7 @@ func (s *Service) forTexts(ctx context.Context) (*rules, error) {
 	if s.hasRules() {
 		return s.cached(ctx), nil
 	}
+	s.asked.Store(time.Now().UnixNano())
 	return s.read(ctx)
 }
 

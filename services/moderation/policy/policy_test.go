@@ -290,7 +290,9 @@ func TestIsolatedNodeAppliesLastKnownRules(t *testing.T) {
 
 		knew.wantVet("refused", spam)
 		knew.wantAdmit("forbidden", "")
-		never.wantVet("allowed", spam)
+		if err := never.Vet(c.t.Context(), spam, true); !errors.Is(err, store.ErrUnavailable) {
+			c.t.Errorf("a node without rules answers a post with %v", err)
+		}
 		if _, err := never.Admit(c.t.Context(), social.NewUser{}); !errors.Is(err, store.ErrUnavailable) {
 			c.t.Errorf("a node without rules answers a sign-up with %v", err)
 		}
