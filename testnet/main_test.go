@@ -37,7 +37,7 @@ func TestFlagsTakeOneOrTwoDashesInAnyPosition(t *testing.T) {
 func TestDefaultsMatchContract(t *testing.T) {
 	t.Parallel()
 	_, o, err := parse(nil, io.Discard)
-	if err != nil || o.nodes != 3 || o.workers != 64 || !strings.HasPrefix(o.dir(), os.TempDir()) {
+	if err != nil || o.nodes != 4 || o.workers != 64 || !strings.HasPrefix(o.dir(), os.TempDir()) {
 		t.Errorf("up: %+v, %v", o, err)
 	}
 	_, o, err = parse([]string{"check"}, io.Discard)
