@@ -113,7 +113,7 @@ func (n *Node) makeBlocks() {
 	}
 	n.blocks = blocks.New(blocks.Config{
 		Disk: disk, Cache: n.deps.Cache, Transport: n.deps.Transport,
-		Ring:     func() *ring.Ring { return n.store.Ring() },
+		Ring:     n.ringIfOpen,
 		Serves:   n.serves,
 		Alive:    n.deps.Members.Alive,
 		Order:    func(nodes []p2p.NodeID) []p2p.NodeID { return n.store.Healthiest(nodes) },
@@ -124,6 +124,14 @@ func (n *Node) makeBlocks() {
 		Reserve: func() uint64 { return n.deps.Engine.Stats().NeedBytes },
 		Log:     n.log, Metrics: n.metrics,
 	})
+}
+
+// ringIfOpen returns nil until the store is open and knows the ring. Peers can send blocks before that.
+func (n *Node) ringIfOpen() *ring.Ring {
+	if !n.hasStore.Load() {
+		return nil
+	}
+	return n.store.Ring()
 }
 
 // openSettings must precede openStore. Unlike n.cfg, given has the parts that cannot be used.
