@@ -195,6 +195,28 @@ func TestARowIsKeptForAsLongAsItsPostMayBeOnAnUnreachableNode(t *testing.T) {
 	}
 }
 
+func TestAReplyToAMergedAttemptIsMovedOnceItsNodeAnswers(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		attempt, kept := w.post(ann, social.NewPost{Text: "hello"}), w.post(ann, social.NewPost{Text: "hello"})
+		rows := &partitionedStore{Store: w.rows, post: w.post(bob, social.NewPost{Text: "hi", ReplyTo: attempt})}
+		w.start(newLog(w), true, func(cfg *fanout.Config) {
+			cfg.Rows = rows
+			answeredIf(func() bool { return !rows.away.Load() })(cfg)
+		})
+		w.waitForReview()
+		rows.away.Store(true)
+		former, reverse, _ := schema.Pair(schema.FormerID(kept, attempt))
+		w.write(append(schema.PostRemoval(ann.User, attempt),
+			store.Mutation{Key: former, Op: store.Put}, store.Mutation{Key: reverse, Op: store.Put})...)
+		w.waitForReview()
+		rows.away.Store(false)
+		w.waitForReview()
+		w.wantRow("the reply under the post that stays", schema.Reply(kept, rows.post), true)
+		w.wantRow("the reply under the attempt", schema.Reply(attempt, rows.post), false)
+	})
+}
+
 func TestADeletionDoesNotWaitForAnUnreachableNode(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, answeredIf(func() bool { return false }))

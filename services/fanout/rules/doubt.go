@@ -37,6 +37,17 @@ func (d *derivation) existsAnywhere(keys ...store.Key) (bool, error) {
 	return exists, err
 }
 
+// getFromAnyNode is getFromAnyOwner, but returns errInDoubt for a missing row that an unreachable node may have.
+func (d *derivation) getFromAnyNode(k store.Key) (crdt.Row, error) {
+	if row, err := d.getFromAnyOwner(k); err != nil || row.Exists() {
+		return row, err
+	}
+	if exists, err := d.existsAnywhere(k); err != nil || !exists {
+		return crdt.Row{}, err
+	}
+	return d.getFromAnyOwner(k)
+}
+
 func (d *derivation) anyExists(reads context.Context, keys []store.Key) (bool, error) {
 	rows, err := d.rows.GetMany(reads, keys)
 	return slices.ContainsFunc(rows, crdt.Row.Exists), err

@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -26,11 +27,17 @@ func (d *derivation) move(ctx context.Context, to string, rows ...store.Entry) e
 	var removals []store.Mutation
 	for _, e := range rows {
 		ms, err := d.replacement(e, to)
-		if err != nil {
+		isInDoubt := errors.Is(err, errInDoubt)
+		if isInDoubt {
+			ms = []store.Mutation{doubt(e.Key)}
+		} else if err != nil {
 			return err
 		}
 		if err := d.add(ctx, ms...); err != nil {
 			return err
+		}
+		if isInDoubt {
+			continue
 		}
 		removals = append(removals, present(e.Key, false))
 		if source, reverse, isPaired := schema.Pair(e.Key); isPaired && source == e.Key {
@@ -95,7 +102,7 @@ func copyOf(row crdt.Row, k store.Key) store.Mutation {
 // its post row and its author post row.
 func (d *derivation) referTo(e store.Entry, to string, ofPost, ofListed uint8) ([]store.Mutation, error) {
 	id := schema.Other(e.Key)
-	post, err := d.getFromAnyOwner(schema.Post(id))
+	post, err := d.getFromAnyNode(schema.Post(id))
 	if err != nil || !post.Exists() || ofPost == schema.FieldQuote && schema.IsSet(post, schema.FieldQuoteRevoked) {
 		return nil, err
 	}
@@ -113,7 +120,7 @@ func update(k store.Key, fields ...store.FieldValue) store.Mutation {
 func (d *derivation) movedAction(old, moved store.Key, to string) (ms []store.Mutation, _ error) {
 	oldSource, _, _ := schema.Pair(old)
 	source, _, _ := schema.Pair(moved)
-	action, unread := d.getFromAnyOwner(oldSource)
+	action, unread := d.getFromAnyNode(oldSource)
 	there, err := d.getFromAnyOwner(source)
 	if err = cmp.Or(unread, err); err != nil || !action.Exists() {
 		return nil, err
