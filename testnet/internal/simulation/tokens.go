@@ -66,7 +66,8 @@ func (w *world) useOldToken(a Action) {
 				{"POST /v1/posts", `{"text":"not mine","visibility":"public"}`},
 				{"POST /v1/posts", `{"text":"not mine"}`},
 				{"POST /api/v1/statuses", `{"status":"not mine","visibility":"public"}`},
-				{"POST /v1/media", string(people.SoundOf("not mine"))}, // which needs nothing of the account
+				{"POST /v1/media", string(people.SoundOf("not mine"))},
+				{"POST /v1/notifications", `{"channel":"news","message":"not mine"}`}, // needs nothing of the account
 				{"POST /v1/sessions/current/renew"},
 				{"GET /v1/sessions/current"},
 			} {
