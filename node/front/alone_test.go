@@ -24,6 +24,9 @@ func TestANodeThatIsAloneSaysSoAndWritesAgainAsAdvised(t *testing.T) {
 					!strings.Contains(refused.Body.String(), "no second storage node") {
 					t.Errorf("a post: %d %s", refused.Code, refused.Body)
 				}
+				if _, status := s.LogIn(0, "eve", simcluster.Password); status != 503 {
+					t.Errorf("a login, which would not be listed: %d", status)
+				}
 				s.HomeShows(0, eve, "before")
 				health := s.Send(0, simcluster.TheOperator(), "GET", "/v1/cluster/health", "").Body.String()
 				if !strings.Contains(health, "--min-copies 1") {

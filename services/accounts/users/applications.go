@@ -80,8 +80,7 @@ func (s *Service) LogInFor(
 		return none, err
 	}
 	session, who := s.session(a.user, a.Generation, person.Key)
-	s.recordLogin(ctx, who, in.Device)
-	return session, nil
+	return session, s.recordLogin(ctx, who, in.Device)
 }
 
 // accountFor returns the oldest account of an application's user that is not in except, or errUnknownUser.

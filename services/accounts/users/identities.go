@@ -222,7 +222,7 @@ func (s *Service) LinkAndLogIn(ctx context.Context, person social.ExternalIdenti
 	if err != nil {
 		return none, err
 	}
-	return s.startSession(ctx, a, device), nil
+	return s.startSession(ctx, a, device)
 }
 
 // Unlink removes the links to single sign-on of the authenticated user, whom ref must name, unless that would lock the user out.

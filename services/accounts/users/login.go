@@ -72,13 +72,14 @@ func recorded(who login, device string) store.Mutation {
 	return m
 }
 
-// recordLogin writes a login's row, and removes the rows of logins that have ended. Errors are
-// ignored: the token is valid without the row, and the next renewal writes it.
-func (s *Service) recordLogin(ctx context.Context, who login, device string) {
+// recordLogin writes a login's row, and removes the rows of logins that have ended. It fails only on a node
+// that is alone, where the row would never be written. Otherwise the token is valid without the row, and the next
+// renewal writes it.
+func (s *Service) recordLogin(ctx context.Context, who login, device string) error {
 	put := recorded(who, device)
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
-	_ = txn.Run(ctx, who.User, func(tx context.Context) error {
+	err := txn.Run(ctx, who.User, func(tx context.Context) error {
 		ms := []store.Mutation{put}
 		others, err := s.rows.Scan(tx, schema.Of(schema.FamilyLogIn, who.User, "", false, maxLogIns+pruned))
 		if err == nil {
@@ -88,6 +89,10 @@ func (s *Service) recordLogin(ctx context.Context, who login, device string) {
 		_, err = s.rows.Write(tx, store.Write{Mutations: ms})
 		return err
 	})
+	if errors.Is(err, store.ErrAlone) {
+		return fmt.Errorf("record the login: %w", err)
+	}
+	return nil
 }
 
 // surplus returns the removals of the rows of logins that have ended and, if the account is at the
@@ -131,7 +136,10 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 		device = known.Device
 	}
 	earlier, _ := row.Field(schema.FieldTokenDigests)
-	s.recordLogin(ctx, login{who, append(digest, earlier.Value[:min(len(earlier.Value), digestSize)]...)}, device)
+	digest = append(digest, earlier.Value[:min(len(earlier.Value), digestSize)]...)
+	if err := s.recordLogin(ctx, login{who, digest}, device); err != nil {
+		return "", time.Time{}, err
+	}
 	return token, who.Expires, nil
 }
 

@@ -164,7 +164,7 @@ func (s *Service) LogIn(ctx context.Context, username, password, code, device st
 	if err != nil {
 		return social.Session{}, err
 	}
-	return s.startSession(ctx, a, device), nil
+	return s.startSession(ctx, a, device)
 }
 
 // finishLogin checks the second factor. Only then is a ticket spent, so that it outlasts a wrong code.
@@ -175,10 +175,9 @@ func (s *Service) finishLogin(ctx context.Context, a account, password, code str
 	return s.spendPassword(ctx, a, password)
 }
 
-func (s *Service) startSession(ctx context.Context, a account, device string) social.Session {
+func (s *Service) startSession(ctx context.Context, a account, device string) (social.Session, error) {
 	session, who := s.session(a.user, a.Generation, nil)
-	s.recordLogin(ctx, who, device)
-	return session
+	return session, s.recordLogin(ctx, who, device)
 }
 
 // checkLogin returns the account for a username or an e-mail address if the password is correct and
