@@ -153,8 +153,8 @@ var (
 var (
 	FamilyAddress = family(Kind{Number: 16, Name: "email addresses", Key: Parts{userID("user"), label("address")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
-		Export: notExported(redundant), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(redundant), Access: Neutral,
-		Switched: true})
+		Export: notExported(redundant), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true},
+		Feed: notFed(redundant), Access: Neutral, Switched: true})
 	FamilyAddressee = family(Kind{Number: 17, Name: "accounts of the address", Key: Parts{label("address"), userID("user")},
 		Origin: reverseOf(FamilyAddress), Lifetime: withAccount, Handler: leader, Private: true})
 	FamilyRecoveryCode = family(Kind{Number: 18, Name: "recovery codes", Key: Parts{userID("user"), label("code")},
@@ -166,8 +166,8 @@ var (
 var (
 	FamilyPasskey = family(Kind{Number: 191, Name: "passkeys", Key: Parts{userID("user"), label("passkey")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Essential: true,
-		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(secret), Access: Grants,
-		Switched: true})
+		Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true},
+		Feed: notFed(secret), Access: Grants, Switched: true})
 	FieldSignCount   = field(Field{Number: 1, Name: "signature counter", NoSync: true}, FamilyPasskey)
 	FieldPasskeyUsed = field(Field{Number: 2, Name: "last used", NoSync: true}, FamilyPasskey)
 

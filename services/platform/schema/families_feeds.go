@@ -12,8 +12,8 @@ var (
 		Restore: Restore{Phase: PhaseActions, OnlyDeleted: true, Received: true}})
 	FamilyConversationRead = family(Kind{Number: 55, Name: "conversations read", Key: Parts{userID("user"), label("conversation")},
 		Origin: source, Lifetime: withAccount, Handler: leader,
-		Export: notExported(readMarker), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(readMarker), Access: Neutral,
-		Switched: true})
+		Export: notExported(readMarker), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true},
+		Feed: notFed(readMarker), Access: Neutral, Switched: true})
 )
 
 // Notifications, and messages in channels.
@@ -47,8 +47,8 @@ var (
 		Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Neutral})
 	FamilyChannelMember = family(Kind{Number: 96, Name: "members of channels", Key: Parts{userID("user"), label("private"), userID("member")},
 		Origin: source, Lifetime: withChannel, Handler: leader, Sync: everyChange, Private: true,
-		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants,
-		Switched: true})
+		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true},
+		Feed: notFed(ofPrograms), Access: Grants, Switched: true})
 	FamilyJoined = family(Kind{Number: 97, Name: "channels joined", Key: Parts{userID("user"), userID("owner"), label("private")},
 		Origin: reverseOf(FamilyChannelMember), Lifetime: withChannel, Handler: leader, Private: true, Tie: true,
 		Export: notExported(ofOthers)})

@@ -9,8 +9,8 @@ import (
 var (
 	FamilyFollowing = family(Kind{Number: 4, Name: "following", Key: Parts{userID("user"), userID("followee")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true, Stream: store.Published, Tie: true,
-		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeFollow, Public: true}, Access: Grants,
-		Switched: true})
+		Export: imported, Restore: Restore{Phase: PhaseActions},
+		Feed: Feed{Type: social.TypeFollow, Public: true}, Access: Grants, Switched: true})
 	FieldSince = field(Field{Number: 1, Name: "created at the source"}, FamilyFollowing, FamilyLiked) // of an imported row
 
 	FamilyFollower = family(Kind{Number: 5, Name: "followers", Key: Parts{userID("user"), userID("follower")},
@@ -27,15 +27,15 @@ var (
 	// Friendships are not in the public feed, where a request would appear as the end of one.
 	FamilyAgreed = family(Kind{Number: 30, Name: "friends", Key: Parts{userID("user"), userID("other")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true, Tie: true,
-		Export: imported, Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: Feed{Type: social.TypeFriend}, Access: Grants,
-		Switched: true})
+		Export: imported, Restore: Restore{Phase: PhaseActions, OnlyDeleted: true},
+		Feed: Feed{Type: social.TypeFriend}, Access: Grants, Switched: true})
 	FamilyAsked = family(Kind{Number: 31, Name: "friend requests", Key: Parts{userID("user"), userID("other")},
 		Origin: reverseOf(FamilyAgreed), Lifetime: withAccount, Handler: leader, Cached: true, Tie: true,
 		Notifies: []social.NotificationKind{social.NotifyFriendRequest, social.NotifyFriendAccept}, Export: notImported(ofOthers), Feed: Feed{Type: social.TypeFriend}})
 	FamilyBlock = family(Kind{Number: 33, Name: "blocks", Key: Parts{userID("user"), userID("blocked")},
 		Origin: source, Lifetime: withAccount, Handler: everyOwner, Sync: everyChange, Private: true, Cached: true, Prefetched: true,
-		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: Feed{Type: social.TypeBlock}, Access: Restricts, Priority: 2,
-		Switched: true})
+		Export: imported, Restore: Restore{Phase: PhaseSettings},
+		Feed: Feed{Type: social.TypeBlock}, Access: Restricts, Priority: 2, Switched: true})
 	FamilyBlockedBy = family(Kind{Number: 34, Name: "blocks by others", Key: Parts{userID("user"), userID("blocker")},
 		Origin: reverseOf(FamilyBlock), Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Prefetched: true, Tie: true})
 	FamilyMute = family(Kind{Number: 35, Name: "mutes", Key: Parts{userID("user"), userID("muted")},

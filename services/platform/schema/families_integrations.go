@@ -6,8 +6,8 @@ import "grapevine/store"
 var (
 	FamilyWebhook = family(Kind{Number: 50, Name: "webhooks", Key: Parts{userID("user"), label("webhook")},
 		Origin: source, Lifetime: withWebhook, Handler: leader, Indexed: true,
-		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants,
-		Switched: true})
+		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true},
+		Feed: notFed(ofPrograms), Access: Grants, Switched: true})
 	FieldWebhookURL         = field(Field{Number: 1, Name: "address", DecidesAccess: true}, FamilyWebhook)
 	FieldWebhookEvents      = field(Field{Number: 2, Name: "events", DecidesAccess: true}, FamilyWebhook)
 	FieldWebhookDescription = field(Field{Number: 3, Name: "description"}, FamilyWebhook)
@@ -17,8 +17,8 @@ var (
 
 	FamilyWebhookChannel = family(Kind{Number: 52, Name: "channels of webhooks", Key: Parts{userID("user"), label("webhook"), channelName("channel")},
 		Origin: source, Lifetime: withWebhook, Handler: leader,
-		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Neutral,
-		Switched: true})
+		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true},
+		Feed: notFed(ofPrograms), Access: Neutral, Switched: true})
 	FamilyWebhookListener = family(Kind{Number: 53, Name: "webhooks of the channel", Key: Parts{channelName("channel"), userID("user"), label("webhook")},
 		Origin: reverseOf(FamilyWebhookChannel), Lifetime: withWebhook, Handler: leader})
 	FamilyWebhookDelivery = family(Kind{Number: 51, Name: "webhook deliveries", Key: Parts{userID("user"), label("webhook"), label("delivery")},
@@ -117,8 +117,8 @@ var (
 		Export: notExported(redundant), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(redundant), Access: Neutral})
 	FamilySchedule = family(Kind{Number: 74, Name: "job schedules", Key: Parts{userID("user"), label("queue"), label("schedule")},
 		Origin: source, Lifetime: withQueue, Handler: leader,
-		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Neutral,
-		Switched: true})
+		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true},
+		Feed: notFed(ofPrograms), Access: Neutral, Switched: true})
 	FieldPlanned = field(Field{Number: 1, Name: "planned up to"}, FamilySchedule) // the next run is computed from it
 
 	FamilyWorkerToken = family(Kind{Number: 98, Name: "worker tokens", Key: Parts{userID("user"), label("queue"), label("token")},

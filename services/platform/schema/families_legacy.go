@@ -18,6 +18,7 @@ var (
 
 // FamilyEnded has the blocks and ended friendships of data formats up to 6 that fan-out has yet to apply to the
 // other account: see EndedSources.
-var FamilyEnded = family(Kind{Number: 32, Name: "ended friendships", Key: Parts{userID("user"), userID("other"), label("act")},
+var FamilyEnded = family(Kind{Number: 32, Name: "ended friendships",
+	Key:    Parts{userID("user"), userID("other"), label("act")},
 	Origin: source, Lifetime: withAccount, Handler: leader,
 	Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Restricts})

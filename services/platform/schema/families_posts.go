@@ -126,8 +126,8 @@ var (
 		Notifies: []social.NotificationKind{social.NotifyLike}})
 	FamilyReposted = family(Kind{Number: 22, Name: "reposts made", Key: Parts{userID("user"), postID("post")},
 		Origin: source, Lifetime: withPost, Handler: leader, Sync: removals, Cached: true, Prefetched: true, Stream: store.Published,
-		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeRepost, Public: true}, Access: Neutral,
-		Switched: true})
+		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions},
+		Feed: Feed{Type: social.TypeRepost, Public: true}, Access: Neutral, Switched: true})
 	FamilyRepost = family(Kind{Number: 23, Name: "reposts", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyReposted), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published, Tie: true,
 		Notifies: []social.NotificationKind{social.NotifyRepost}})
@@ -153,8 +153,8 @@ var (
 	// FamilyHiddenReply outlasts the reply, which an appeal or a restore can bring back.
 	FamilyHiddenReply = family(Kind{Number: 186, Name: "hidden replies", Key: Parts{userID("user"), label("reply")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
-		Export: notExported("an import brings no replies"), Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Restricts,
-		Switched: true})
+		Export: notExported("an import brings no replies"), Restore: Restore{Phase: PhaseActions},
+		Feed: notFed(personal), Access: Restricts, Switched: true})
 
 	FamilyAutoDelete = family(Kind{Number: 188, Name: "automatic deletion", Key: Parts{userID("user"), label("what")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true,
