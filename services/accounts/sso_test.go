@@ -109,6 +109,7 @@ func TestANodeThatCannotReadTheRulesForLoggingInOpensNothing(t *testing.T) {
 		linked, moderator := social.Credentials{Username: names[0], Password: simcluster.Password}, names[1]
 		w.Succeeds(w.visitor.LinkIdentity(ctx, client.NewIdentityLink{Identity: w.signOn("ada").Identity, Credentials: linked}))
 		w.Succeeds(w.Operator().SetRole(ctx, "@"+moderator, social.RoleModerator))
+		w.AllowOneCopy()
 		w.Settle()
 		for i := range w.Nodes {
 			w.Crash(i)
