@@ -47,7 +47,7 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 			return s.show(ctx, who, items.of(item.id, ids))
 		},
 		Hidden:  func(n shown) bool { return n.ID == "" },
-		HasHole: store.RequestOf(ctx).Holes() > holes,
+		HasHole: store.RequestOf(ctx).Holes() > holes, ReadBelow: s.watermarks,
 	}.Page(ctx, pageReq)
 	if err != nil {
 		return none, err

@@ -11,6 +11,7 @@ import (
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/fault"
+	"grapevine/store/watermark"
 )
 
 // newer is the prefix of a cursor that requests items newer than the id that follows it.
@@ -35,6 +36,8 @@ type Timeline[T any] struct {
 	Polled       Polled
 	// HasHole means that Scan has only ids that were read before, when some may have been missing.
 	HasHole bool
+	// ReadBelow has the watermarks below which those were read, if any.
+	ReadBelow *watermark.Watermarks
 }
 
 // oldest is below all ids.
@@ -50,7 +53,7 @@ func (l Timeline[T]) Page(ctx context.Context, pageReq social.PageRequest) (soci
 	if !wantsNewer {
 		page, hasHole, err := l.page(ctx, after, false, pageReq.Limit)
 		if hasHole && page.Prev != "" {
-			page.Prev += newer + cmp.Or(page.Next, oldest)
+			page.Prev += newer + l.firstOwed(page)
 		}
 		return page, err
 	}
@@ -70,6 +73,18 @@ func (l Timeline[T]) Page(ctx context.Context, pageReq social.PageRequest) (soci
 	}
 	page.Prev += newer + owed
 	return page, err
+}
+
+// firstOwed returns the id above which items may be missing, for a page of older items that has a hole. A split can
+// hide items below the page too.
+func (l Timeline[T]) firstOwed(page social.Page[T]) string {
+	owed := cmp.Or(page.Next, oldest)
+	if marks := cmp.Or(l.ReadBelow, l.Polled.Watermarks); marks != nil {
+		if since, isSplit := marks.Split(); isSplit {
+			return min(owed, schema.Earliest(since))
+		}
+	}
+	return owed
 }
 
 // page returns the page after an id, and whether it may lack items.
