@@ -95,11 +95,18 @@ func TestNoCursorPassesAPostFromTheOtherSideOfASplit(t *testing.T) {
 		}
 		home.catchUp(s, 0)
 		home.hasSeen(s, "0", "2")
+		var top social.Page[social.Post] // of an app that starts now: it ends above the hidden post
+		s.Expect(http.StatusOK, 0, ada, "GET", home.path+"?limit=1", nil, &top)
+		late := &follower{reader: ada, path: home.path, cursor: top.Prev}
 
 		s.Net.Heal()
 		s.Settle()
 		home.catchUp(s, 0)
 		home.hasSeen(s, "0", "1", "2")
+		late.catchUp(s, 0)
+		if !slices.Contains(late.seen, "1") {
+			t.Errorf("the app that started during the split has seen %q", late.seen)
+		}
 		s.Equal("2", len(s.AppSees(0, ada, "/api/v1/timelines/home?min_id="+first)))
 	})
 }
