@@ -10,6 +10,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -33,42 +34,75 @@ func Start(t *testing.T) *pgx.Conn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := l.Addr().(*net.TCPAddr).Port
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
 	initdb := exec.CommandContext(t.Context(), programs[0]+"/initdb", "-D", dir, "-U", "tester", "-A", "trust", "-E", "UTF8", "--locale", "C", "--no-sync")
-	serve := exec.Command(programs[0]+"/postgres", "-D", dir, "-h", "127.0.0.1", "-p", strconv.Itoa(port), "-k", "", "-F")
-	for _, cmd := range []*exec.Cmd{initdb, serve} {
-		if cmd.Dir = dir; os.Geteuid() == 0 {
-			notRoot(t, cmd, dir)
-		}
-	}
+	runIn(t, initdb, dir)
 	if out, err := initdb.CombinedOutput(); err != nil {
 		t.Fatalf("initdb: %v: %s", err, out)
 	}
-	if err := serve.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = serve.Process.Signal(syscall.SIGINT) // it closes its connections and exits
-		_ = serve.Wait()
-	})
-	for {
-		conn, err := pgx.Connect(t.Context(), url(port, "postgres"))
-		if err == nil {
-			t.Cleanup(func() { _ = conn.Close(context.Background()) })
+	// PostgreSQL cannot listen on port 0, and another test can take a free port before it does.
+	for attempt := 1; ; attempt++ {
+		conn, log := serve(t, programs[0]+"/postgres", dir, freePort(t))
+		if conn != nil {
 			return conn
 		}
+		if !strings.Contains(log, "could not bind") || attempt == maxPorts {
+			t.Fatalf("postgres has ended: %s", log)
+		}
+	}
+}
+
+// maxPorts is how many ports Start tries.
+const maxPorts = 5
+
+func freePort(t *testing.T) int {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err == nil {
+		err = l.Close()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l.Addr().(*net.TCPAddr).Port
+}
+
+// serve starts a server, and returns a connection to it or, if it ends first, its log.
+func serve(t *testing.T, program, dir string, port int) (_ *pgx.Conn, log string) {
+	t.Helper()
+	var out strings.Builder
+	cmd := exec.Command(program, "-D", dir, "-h", "127.0.0.1", "-p", strconv.Itoa(port), "-k", "", "-F")
+	cmd.Stderr = &out
+	runIn(t, cmd, dir)
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	running, ended := context.WithCancel(context.Background())
+	go func() {
+		defer ended()
+		_ = cmd.Wait() // the log says why
+	}()
+	t.Cleanup(func() {
+		_ = cmd.Process.Signal(syscall.SIGINT) // it closes its connections and exits
+		<-running.Done()
+	})
+	for {
+		conn, err := pgx.Connect(running, url(port, "postgres"))
+		if err == nil {
+			t.Cleanup(func() { _ = conn.Close(context.Background()) })
+			return conn, ""
+		}
 		select {
-		case <-t.Context().Done():
-			t.Fatal(err)
+		case <-running.Done():
+			return nil, out.String()
 		case <-time.After(50 * time.Millisecond):
 		}
+	}
+}
+
+func runIn(t *testing.T, cmd *exec.Cmd, dir string) {
+	t.Helper()
+	if cmd.Dir = dir; os.Geteuid() == 0 {
+		notRoot(t, cmd, dir)
 	}
 }
 
