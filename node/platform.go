@@ -113,6 +113,16 @@ func (n *Node) startFanout() error {
 	return nil
 }
 
+// derived is replica.Config.Derived. The store may call it before there is a fan-out.
+func (n *Node) derived(ps []store.Partition) uint64 {
+	select {
+	case <-n.built:
+		return n.fanout.Derived(ps)
+	default:
+		return 0
+	}
+}
+
 func (n *Node) runFanout(ctx context.Context) {
 	if err := n.fanout.Run(ctx); err != nil {
 		n.log.Error("fan-out stopped", "error", err)

@@ -65,7 +65,7 @@ func (n *Node) openStore() error {
 		Indexed: schema.Indexed, Cached: cached, Defaults: n.version.Defaults, Stamp: schema.Stamp,
 		Admit: n.version.Admit, Coordinated: n.coordinated, StandIn: n.standIns.call, Related: schema.Related,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
-		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges,
+		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, Derived: n.derived,
 		CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
 		Indexes:    schema.Indexes(), AllHaveIndexes: n.allHaveIndexes,
 		Stages: fanout.Stages(), Rules: rules.Version, Container: schema.Container, Reconcile: n.version.Reconcile,

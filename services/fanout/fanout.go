@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -277,6 +278,19 @@ func (w *Worker) Pending() float64 {
 		left += float64(last - w.backlog.read)
 	}
 	return left
+}
+
+// Derived returns the position in the log up to which the changes of some partitions are in their lists. It does not
+// wait for the deletion of accounts, or for work that is deferred.
+func (w *Worker) Derived(ps []store.Partition) uint64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, it := range w.backlog.items {
+		if !it.done && it.due.IsZero() && slices.Contains(ps, it.seen.Partition) && !laneOf(it).departure {
+			return it.seq - 1
+		}
+	}
+	return w.backlog.read
 }
 
 // Idle reports whether every change in the log is derived and reviewed, and no row is in doubt, so that the worker

@@ -73,10 +73,10 @@ func (rp *readPath) CatchUpAfterFailover(ctx context.Context, slot store.Slot) e
 
 // mayMissConfirmed reports whether so many members are unreachable that they can have all copies of a confirmed write,
 // as hint holders or previous owners.
-func (rp *readPath) mayMissConfirmed() bool {
+func (nw *network) mayMissConfirmed() bool {
 	missing := 0
-	return !rp.net.noMember(func(m ring.Member) bool {
-		if rp.net.isMissing(m) {
+	return !nw.noMember(func(m ring.Member) bool {
+		if nw.isMissing(m) {
 			missing++
 		}
 		return missing > 1

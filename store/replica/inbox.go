@@ -40,6 +40,7 @@ const (
 
 	protoFlushAfter = "replica/flush/6" // as protoFlush, once the receiver has applied a write
 	protoConfirm    = "replica/confirm" // reads -> nothing, when the writes of their rows are on a second disk
+	protoDerived    = "replica/derived" // partitions -> how far fan-out is with their changes
 )
 
 // ackMark begins a message with acknowledgements. No batch has this version.

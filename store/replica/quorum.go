@@ -49,7 +49,7 @@ func (rp *readPath) fetchQuorum(ctx context.Context, p store.Partition, everyone
 	if needed > 0 && !everyone {
 		return store.ErrUnavailable
 	}
-	if everyone && (heard < len(owners) || rp.mayMissConfirmed()) {
+	if everyone && (heard < len(owners) || rp.net.mayMissConfirmed()) {
 		store.RequestOf(ctx).Miss()
 	}
 	return nil

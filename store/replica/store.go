@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -88,6 +89,9 @@ type Config struct {
 	// StandIn, if not nil, is called when a partition's first reachable owner cannot store a write that this node
 	// coordinated, or has not caught up. The watermarks have not passed the write yet. It must not block.
 	StandIn func(store.Partition)
+	// Derived returns the position in the change log up to which the consequences of the changes to some partitions
+	// are written. Nil means that changes have none.
+	Derived func([]store.Partition) uint64
 	// Yield, if not nil, yields the calling thread's core to other runnable threads.
 	Yield func()
 
@@ -191,6 +195,7 @@ func (s *Store) start() {
 	s.done.Go(s.antiEntropy.runForgetting)
 	s.done.Go(s.localCopies.runHeartbeat)
 	s.done.Go(s.changeStream.runWatermarks)
+	s.done.Go(s.readPath.runHealing)
 	s.done.Go(s.applier.runIndexBuild)
 }
 
@@ -242,6 +247,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.StandIn == nil {
 		c.StandIn = func(store.Partition) {}
+	}
+	if c.Derived == nil {
+		c.Derived = func([]store.Partition) uint64 { return math.MaxUint64 }
 	}
 	if c.Listener == nil {
 		c.Listener = func(store.Event) {}
@@ -303,6 +311,7 @@ func (s *Store) register() {
 	handle(nw, protoRenew, unlessDraining(nw, s.changeStream.publisher.HandleRenew))
 	handle(nw, protoFill, unlessDraining(nw, s.changeStream.handleFill))
 	handle(nw, protoWatermark, s.changeStream.handleWatermark)
+	handle(nw, protoDerived, s.readPath.handleDerived)
 	handle(nw, protoDeliver, s.changeStream.subscriber.HandleDeliver)
 	handle(nw, protoFlush, s.changeStream.publisher.HandleFlush)
 	handle(nw, protoFlushAfter, s.writePath.handleFlushAfter)

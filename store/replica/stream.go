@@ -29,6 +29,7 @@ type changeStream struct {
 	subscriber *stream.Subscriber
 	publisher  *stream.Publisher
 	watermarks *watermark.Watermarks
+	split      splitState
 	record     stream.Record // scratch memory of the applier's goroutine
 }
 

@@ -261,6 +261,7 @@ func (ae *antiEntropy) sendDigest(peer p2p.NodeID, request syncRequest) (reply s
 	request.UseLeft = ae.useLeft()
 	err = ae.net.call(ctx, peer, protoSync, request, &reply)
 	ae.extendUse(reply.UseLeft)
+	ae.applier.stream.adoptSplit(reply.Split)
 	ae.syncing.answers(peer, err == nil, time.Now())
 	return reply, err
 }

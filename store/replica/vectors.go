@@ -30,6 +30,7 @@ type syncReply struct {
 	Digests    []uint64          `cbor:"3,keyasint,omitempty"` // one per shared partition, ascending
 	Incomplete []store.Partition `cbor:"4,keyasint,omitempty"` // shared, but never complete at the peer
 	UseLeft    time.Duration     `cbor:"5,keyasint,omitempty"` // as in the request
+	Split      int64             `cbor:"6,keyasint,omitempty"` // see splitForPeers
 }
 
 type vecsRequest struct {
@@ -111,7 +112,7 @@ func (ae *antiEntropy) learn(peer p2p.NodeID, id store.Partition, theirs *causal
 
 func (ae *antiEntropy) handleSync(_ context.Context, peer p2p.NodeID, request syncRequest) (syncReply, error) {
 	place := ae.placement.Load()
-	reply := syncReply{Ring: place.ring.Digest(), UseLeft: ae.useLeft()}
+	reply := syncReply{Ring: place.ring.Digest(), UseLeft: ae.useLeft(), Split: ae.applier.stream.splitForPeers()}
 	ae.extendUse(request.UseLeft)
 	if request.Ring != reply.Ring {
 		return reply, nil

@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -35,16 +34,6 @@ func (cs *changeStream) handleWatermark(
 	report := cs.watermarks.Report(request.Since) // first, so that the changes include all that it reports as done
 	changes, epoch := cs.publisher.After(request.Position)
 	return watermarkReply{report, changes, epoch, !cs.net.isSettled() || !cs.net.alive(from)}, nil
-}
-
-// noteReachability tells the watermarks whether the unreachable members can confirm writes among themselves.
-func (cs *changeStream) noteReachability() {
-	place, missing := cs.placement.Load(), 0
-	for _, m := range place.ring.View().Members() {
-		missing += one(cs.net.isMissing(m))
-	}
-	lacksOwner := slices.ContainsFunc(place.owners, func(owner p2p.NodeID) bool { return !cs.net.alive(owner) })
-	cs.watermarks.SetSplit(missing >= 2 && lacksOwner)
 }
 
 // doubtTime is how long rounds do not count while a peer that is believed alive fails them. A failure is noticed by

@@ -50,8 +50,8 @@ type Watermarks struct {
 	lastWanted time.Time
 	alone, far bool // in the last round
 
-	isUnsettled bool // the last round did not count
-	split       split
+	isUnsettled bool      // the last round did not count
+	splitSince  time.Time // see Split
 }
 
 // reader waits for a watermark.

@@ -51,9 +51,10 @@ const oldest = "00000000000000000000000000"
 func (l Timeline[T]) Page(ctx context.Context, pageReq social.PageRequest) (social.Page[T], error) {
 	after, wantsNewer := strings.CutPrefix(pageReq.Cursor, newer)
 	if !wantsNewer {
+		hiddenFrom := watchSplit(cmp.Or(l.ReadBelow, l.Polled.Watermarks))
 		page, hasHole, err := l.page(ctx, after, false, pageReq.Limit)
-		if hasHole && page.Prev != "" {
-			page.Prev += newer + l.firstOwed(page)
+		if owed := cmp.Or(page.Next, oldest); hasHole && page.Prev != "" {
+			page.Prev += newer + min(owed, cmp.Or(hiddenFrom(), owed)) // a split can hide items below the page too
 		}
 		return page, err
 	}
@@ -73,18 +74,6 @@ func (l Timeline[T]) Page(ctx context.Context, pageReq social.PageRequest) (soci
 	}
 	page.Prev += newer + owed
 	return page, err
-}
-
-// firstOwed returns the id above which items may be missing, for a page of older items that has a hole. A split can
-// hide items below the page too.
-func (l Timeline[T]) firstOwed(page social.Page[T]) string {
-	owed := cmp.Or(page.Next, oldest)
-	if marks := cmp.Or(l.ReadBelow, l.Polled.Watermarks); marks != nil {
-		if since, isSplit := marks.Split(); isSplit {
-			return min(owed, schema.Earliest(since))
-		}
-	}
-	return owed
 }
 
 // page returns the page after an id, and whether it may lack items.

@@ -1,0 +1,198 @@
+package feeds_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/p2p"
+	"grapevine/testnet/simcluster"
+)
+
+// app polls a list of the Mastodon API with min_id.
+type app struct {
+	reader       *simcluster.Account
+	path, newest string
+	seen         []string
+}
+
+// poll reads until a page is empty, and reports whether no request was refused.
+func (a *app) poll(s *simcluster.Simulation, node int) bool {
+	for {
+		var page []struct{ ID string }
+		reply := s.Send(node, a.reader, "GET", a.path+"?limit=40&min_id="+a.newest, "")
+		if reply.Code != http.StatusOK {
+			return false
+		}
+		s.Succeeds(json.Unmarshal(reply.Body.Bytes(), &page))
+		if len(page) == 0 {
+			return true
+		}
+		for _, item := range page {
+			a.seen = append(a.seen, item.ID)
+		}
+		a.newest = page[0].ID
+	}
+}
+
+// twoSides is a cluster of five nodes. The reader has an owner among the first three, and the author among the others.
+type twoSides struct {
+	*simcluster.Simulation
+	reader, author *simcluster.Account
+	apps           []*app
+}
+
+func newTwoSides(s *simcluster.Simulation) *twoSides {
+	w := &twoSides{Simulation: s}
+	w.reader = signUpWhere(s, "ada", func(owns func(int) bool) bool { return owns(0) && owns(1) })
+	w.author = signUpWhere(s, "bob", func(owns func(int) bool) bool { return owns(3) && owns(4) })
+	s.Expect(http.StatusOK, 0, w.reader, "POST", "/api/v1/accounts/"+w.author.ID+"/follow", nil, nil)
+	first := s.Post(0, w.reader, "first")
+	s.Settle()
+	for _, path := range []string{"/api/v1/timelines/home", "/api/v1/timelines/tag/news", "/api/v1/timelines/public"} {
+		w.apps = append(w.apps, &app{reader: w.reader, path: path, newest: first})
+	}
+	return w
+}
+
+func (w *twoSides) split() {
+	n := w.Nodes
+	w.Net.Partition([]p2p.NodeID{n[0].Name, n[1].Name, n[2].Name}, []p2p.NodeID{n[3].Name, n[4].Name})
+	w.Settle()
+}
+
+// hide posts on the smaller side, and then on the larger one.
+func (w *twoSides) hide(posts int) (hidden []string) {
+	for i := range posts {
+		hidden = append(hidden, w.Post(4, w.author, fmt.Sprint("#news ", i, strings.Repeat(" long", 90))))
+		time.Sleep(time.Second)
+	}
+	w.Post(0, w.reader, "#news later")
+	w.Settle()
+	return hidden
+}
+
+// awaitLists polls until all lists are served, checks that they have shown some posts, and returns how long that took.
+func (w *twoSides) awaitLists(node int, limit time.Duration, posts []string) time.Duration {
+	w.T.Helper()
+	began := time.Now()
+	for isServed := false; !isServed; time.Sleep(200 * time.Millisecond) {
+		if time.Since(began) > limit {
+			w.T.Fatalf("the lists are not served after %s", limit)
+		}
+		isServed = true
+		for _, a := range w.apps {
+			isServed = a.poll(w.Simulation, node) && isServed
+		}
+	}
+	for _, a := range w.apps {
+		missed := slices.DeleteFunc(slices.Clone(posts), func(id string) bool { return slices.Contains(a.seen, id) })
+		if len(missed) > 0 {
+			w.T.Errorf("%s has passed %d of %d posts", a.path, len(missed), len(posts))
+		}
+	}
+	return time.Since(began)
+}
+
+func withTwoSides(t *testing.T, test func(*twoSides)) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) { test(newTwoSides(s)) })
+}
+
+func TestNoCursorPassesABacklogThatArrivesSlowlyAfterASplit(t *testing.T) {
+	withTwoSides(t, func(w *twoSides) {
+		w.split()
+		hidden := w.hide(250)
+		for _, n := range w.Nodes[3:] {
+			w.Net.SetUplink(n.Name, 8<<10)
+		}
+		w.Net.Heal()
+		if took := w.awaitLists(0, 10*time.Minute, hidden); took < 15*time.Second {
+			t.Errorf("the backlog has taken only %s", took)
+		}
+	})
+}
+
+func TestANodeThatRestartsDuringASplitLearnsWhenThatBegan(t *testing.T) {
+	withTwoSides(t, func(w *twoSides) {
+		w.split()
+		hidden := w.hide(1)
+		w.Crash(0)
+		w.Start(0)
+		w.split()
+		for _, a := range w.apps {
+			a.poll(w.Simulation, 0)
+		}
+		w.Net.Heal()
+		w.awaitLists(0, 10*time.Second, hidden)
+	})
+}
+
+func TestListsAreServedSoonAfterASplitUnderSteadyLoad(t *testing.T) {
+	withTwoSides(t, func(w *twoSides) {
+		var writers []*simcluster.Account
+		for i := range 5 {
+			writers = append(writers, w.SignUp(i, fmt.Sprint("writer", i)))
+		}
+		w.split()
+		hidden := w.hide(3)
+		w.Net.Heal()
+		stop, stopped := make(chan struct{}), make(chan struct{})
+		go func() {
+			defer close(stopped)
+			for i := 0; ; i++ {
+				select {
+				case <-stop:
+					return
+				case <-time.After(20 * time.Millisecond):
+					w.Do(i%5, writers[i%5], "POST", "/v1/posts", map[string]string{"text": "#other @writer0"}, nil)
+				}
+			}
+		}()
+		defer func() { close(stop); <-stopped }()
+		w.apps = w.apps[:2] // the public timeline has no end
+		w.awaitLists(0, 10*time.Second, hidden)
+	})
+}
+
+func TestListsAreServedOnceOneOfTwoUnreachableNodesReturns(t *testing.T) {
+	withTwoSides(t, func(w *twoSides) {
+		w.split()
+		hidden := w.hide(3)
+		w.Crash(3)
+		w.Net.Heal()
+		w.awaitLists(0, 15*time.Second, hidden)
+	})
+}
+
+func TestListsAreServedOnceTheOtherSideIsForgotten(t *testing.T) {
+	withTwoSides(t, func(w *twoSides) {
+		w.split()
+		w.hide(1)
+		for _, n := range []string{"node-d", "node-e"} {
+			w.Succeeds(w.Operator().Forget(w.T.Context(), n, client.RemovalOptions{}))
+		}
+		w.awaitLists(0, 15*time.Second, nil)
+	})
+}
+
+func TestARestartedNodeServesListsAtOnce(t *testing.T) {
+	withTwoSides(t, func(w *twoSides) {
+		w.Crash(2)
+		w.Settle()
+		post := w.Post(4, w.author, "#news")
+		time.Sleep(time.Second)
+		w.Start(2)
+		for _, a := range w.apps {
+			if !a.poll(w.Simulation, 2) {
+				t.Errorf("%s is refused", a.path)
+			}
+		}
+		w.awaitLists(2, 5*time.Second, []string{post})
+	})
+}
