@@ -32,7 +32,7 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 		polled.PartitionOf = s.partitionOf
 	}
 	polled.AwaitCursor(ctx, pageReq.Cursor)
-	holes := store.RequestOf(ctx).Holes()
+	holes := paging.WatchHoles(ctx, s.watermarks)
 	all, err := s.inboxBelow(ctx, who, false, polled)
 	if err != nil {
 		return none, err
@@ -46,8 +46,8 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 		Load: func(ctx context.Context, ids []string) ([]shown, error) {
 			return s.show(ctx, who, items.of(item.id, ids))
 		},
-		Hidden:  func(n shown) bool { return n.ID == "" },
-		HasHole: store.RequestOf(ctx).Holes() > holes, ReadBelow: s.watermarks,
+		Hidden: func(n shown) bool { return n.ID == "" },
+		Holes:  holes,
 	}.Page(ctx, pageReq)
 	if err != nil {
 		return none, err

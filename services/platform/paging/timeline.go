@@ -9,9 +9,6 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/store"
-	"grapevine/store/fault"
-	"grapevine/store/watermark"
 )
 
 // newer is the prefix of a cursor that requests items newer than the id that follows it.
@@ -34,10 +31,8 @@ type Timeline[T any] struct {
 	// bound.
 	Since, Until time.Time
 	Polled       Polled
-	// HasHole means that Scan has only ids that were read before, when some may have been missing.
-	HasHole bool
-	// ReadBelow has the watermarks below which those were read, if any.
-	ReadBelow *watermark.Watermarks
+	// Holes is required if Scan has only ids that were read before, and must have begun before that.
+	Holes *Holes
 }
 
 // oldest is below all ids.
@@ -49,12 +44,15 @@ const oldest = "00000000000000000000000000"
 // After a page with a hole, the cursor for newer items also has the id above which some may be missing. It goes on
 // from its first id while they are, and then goes back to the second. So it repeats items rather than skip any.
 func (l Timeline[T]) Page(ctx context.Context, pageReq social.PageRequest) (social.Page[T], error) {
+	holes := l.Holes
+	if holes == nil {
+		holes = WatchHoles(ctx, l.Polled.Watermarks)
+	}
 	after, wantsNewer := strings.CutPrefix(pageReq.Cursor, newer)
 	if !wantsNewer {
-		hiddenFrom := watchSplit(cmp.Or(l.ReadBelow, l.Polled.Watermarks))
-		page, hasHole, err := l.page(ctx, after, false, pageReq.Limit)
-		if owed := cmp.Or(page.Next, oldest); hasHole && page.Prev != "" {
-			page.Prev += newer + min(owed, cmp.Or(hiddenFrom(), owed)) // a split can hide items below the page too
+		page, err := l.page(ctx, after, false, pageReq.Limit)
+		if owed := cmp.Or(page.Next, oldest); holes.exist() && page.Prev != "" {
+			page.Prev += newer + min(owed, cmp.Or(holes.splitFrom(), owed)) // a split can hide items below the page too
 		}
 		return page, err
 	}
@@ -65,23 +63,19 @@ func (l Timeline[T]) Page(ctx context.Context, pageReq social.PageRequest) (soci
 	if after == "" || owed == "" {
 		return social.Page[T]{Items: []T{}}, InvalidCursor("list")
 	}
-	page, hasHole, err := l.page(ctx, owed, true, pageReq.Limit)
-	if err != nil || !hasHole {
+	page, err := l.page(ctx, owed, true, pageReq.Limit)
+	if err != nil || !holes.exist() {
 		return page, err
 	}
 	if isOwed {
-		page, _, err = l.page(ctx, after, true, pageReq.Limit)
+		page, err = l.page(ctx, after, true, pageReq.Limit)
 	}
 	page.Prev += newer + owed
 	return page, err
 }
 
-// page returns the page after an id, and whether it may lack items.
-func (l Timeline[T]) page(
-	ctx context.Context, after string, wantsNewer bool, limit int,
-) (_ social.Page[T], hasHole bool, _ error) {
-	request := store.RequestOf(ctx)
-	holes := request.Holes()
+// page returns the page after an id.
+func (l Timeline[T]) page(ctx context.Context, after string, wantsNewer bool, limit int) (social.Page[T], error) {
 	pages := List[T]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			return l.scan(ctx, after, !wantsNewer, limit)
@@ -91,13 +85,13 @@ func (l Timeline[T]) page(
 	page, e, err := pages.page(ctx, social.PageRequest{Cursor: after, Limit: limit})
 	switch {
 	case err != nil:
-		return social.Page[T]{Items: []T{}}, false, err
+		return social.Page[T]{Items: []T{}}, err
 	case wantsNewer:
 		page = reversePage(page, e, after)
 	case len(page.Items) > 0:
 		page.Prev = newer + e.first
 	}
-	return page, (l.HasHole || request.Holes() > holes) && !fault.PassHoles.IsOn(), nil
+	return page, nil
 }
 
 // Accounts is like Page, for a list of accounts, which is oldest first unless the request asks for

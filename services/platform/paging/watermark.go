@@ -72,26 +72,14 @@ func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, a
 	if p.Watermarks == nil || r == nil || !r.Brief || r.Writes || fault.SkipWatermark.IsOn() {
 		return scan(after, limit)
 	}
-	hiddenFrom := watchSplit(p.Watermarks)
+	holes := WatchHoles(ctx, p.Watermarks)
 	found, err := belowWatermark(ctx, p, idOf, after, older, limit, scan)
-	bound := hiddenFrom()
+	bound := holes.splitFrom()
 	isAbove := func(item T) bool { return idOf(item) >= bound }
 	if bound != "" && !fault.PassHoles.IsOn() && slices.ContainsFunc(found, isAbove) {
 		r.NoteLate()
 	}
 	return found, err
-}
-
-// watchSplit is called before a read, and its result afterwards, since a split may begin or end in between. That
-// returns the id from which a split may have hidden items, or "".
-func watchSplit(marks *watermark.Watermarks) (hiddenFrom func() string) {
-	since, wasSplit := marks.Split()
-	return func() string {
-		if later, isSplit := marks.Split(); isSplit && (!wasSplit || later.Before(since)) {
-			return schema.Earliest(later)
-		}
-		return schema.Earliest(since)
-	}
 }
 
 func belowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, after string, older bool, limit int,
