@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -16,16 +17,19 @@ import (
 
 // app polls a list of the Mastodon API with min_id.
 type app struct {
-	reader       *simcluster.Account
-	path, newest string
-	seen         []string
+	token, path, newest string
+	seen                []string
 }
 
 // poll reads until a page is empty, and reports whether no request was refused.
 func (a *app) poll(s *simcluster.Simulation, node int) bool {
 	for {
 		var page []struct{ ID string }
-		reply := s.Send(node, a.reader, "GET", a.path+"?limit=40&min_id="+a.newest, "")
+		r, reply := httptest.NewRequest("GET", a.path+"?limit=40&min_id="+a.newest, nil), httptest.NewRecorder()
+		if a.token != "" {
+			r.Header.Set("Authorization", "Bearer "+a.token)
+		}
+		s.Nodes[node].Handler().ServeHTTP(reply, r)
 		if reply.Code != http.StatusOK {
 			return false
 		}
@@ -54,8 +58,10 @@ func newTwoSides(s *simcluster.Simulation) *twoSides {
 	s.Expect(http.StatusOK, 0, w.reader, "POST", "/api/v1/accounts/"+w.author.ID+"/follow", nil, nil)
 	first := s.Post(0, w.reader, "first")
 	s.Settle()
-	for _, path := range []string{"/api/v1/timelines/home", "/api/v1/timelines/tag/news", "/api/v1/timelines/public"} {
-		w.apps = append(w.apps, &app{reader: w.reader, path: path, newest: first})
+	w.apps = []*app{ // a visitor's requests are not forwarded to a home node
+		{token: w.reader.Session.Token, path: "/api/v1/timelines/home", newest: first},
+		{path: "/api/v1/timelines/tag/news", newest: first},
+		{path: "/api/v1/timelines/public", newest: first},
 	}
 	return w
 }
@@ -124,7 +130,7 @@ func TestANodeThatRestartsDuringASplitLearnsWhenThatBegan(t *testing.T) {
 		hidden := w.hide(1)
 		w.Crash(0)
 		w.Start(0)
-		w.split()
+		w.Settle()
 		for _, a := range w.apps {
 			a.poll(w.Simulation, 0)
 		}
@@ -194,5 +200,36 @@ func TestARestartedNodeServesListsAtOnce(t *testing.T) {
 			}
 		}
 		w.awaitLists(2, 5*time.Second, []string{post})
+	})
+}
+
+func TestAStreamThatResumesOnANodeWhichHasNotSeenTheSplitReportsAGap(t *testing.T) {
+	withTwoSides(t, func(w *twoSides) {
+		l := w.Listen(0, w.reader, "home", "")
+		defer l.Stop()
+		w.Settle()
+		w.split()
+		w.hide(1)
+		for range 205 {
+			time.Sleep(10 * time.Millisecond)
+			w.Post(0, w.reader, "newer")
+		}
+		w.Settle()
+		during := l.Last()
+		w.Net.Heal()
+		w.Settle()
+		w.Post(0, w.reader, "afterwards")
+		w.Settle()
+		afterwards := l.Last()
+		w.Crash(2)
+		w.Start(2)
+		w.Settle()
+		hasGap := func(after string) bool {
+			resumed := w.Listen(2, w.reader, "home", after)
+			defer resumed.Stop()
+			w.Settle()
+			return strings.Contains(resumed.Body(), "event: gap")
+		}
+		w.Equal("true false", hasGap(during), hasGap(afterwards))
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/zeebo/xxh3"
@@ -38,6 +39,10 @@ const (
 
 // cursor is the position of a stream, by channel key.
 type cursor map[uint64]mark
+
+// splitKey is not that of a channel. Its mark has the time from which a split was hiding posts, as that of an empty
+// sentSet.
+const splitKey = math.MaxUint64
 
 // String encodes the cursor as an event id. If the vectors exceed the size limit, parts are
 // omitted, and those entries will be sent again.
@@ -110,7 +115,7 @@ func parseCursor(id string) (cursor, error) {
 		return nil, ErrCursor
 	}
 	n, size := binary.Uvarint(b[1:])
-	if size <= 0 || n > MaxChannels {
+	if size <= 0 || n > MaxChannels+1 { // and splitKey
 		return nil, ErrCursor
 	}
 	c := cursor{}

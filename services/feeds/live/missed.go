@@ -68,8 +68,8 @@ func (st *Stream) suspect(m *missedChanges) (gaps []Event) {
 	return gaps
 }
 
-// gapsBelow returns a gap for each resumed channel in which a split, which has healed since, may have
-// left posts that are older than all that its mark remembers.
+// gapsBelow returns a gap for each resumed channel that may have late posts, older than all that its mark remembers.
+// The cursor knows of a split. Of a single node that has returned with posts, only this node can know.
 func (st *Stream) gapsBelow(from cursor) (gaps []Event) {
 	now := st.s.cfg.Now()
 	for _, ch := range st.channels {
@@ -83,7 +83,9 @@ func (st *Stream) gapsBelow(from cursor) (gaps []Event) {
 				continue
 			}
 		}
-		if st.s.cfg.HadOutage(now.Sub(oldest)-pollTicks*tickInterval, now.Sub(time.UnixMilli(sent.at))+settleTime) {
+		split := from[splitKey].sent
+		if split != nil && split.at < oldest.UnixMilli() ||
+			st.s.cfg.HadOutage(now.Sub(oldest)-pollTicks*tickInterval, now.Sub(time.UnixMilli(sent.at))+settleTime) {
 			gaps = append(gaps, st.gap(ch, ""))
 		}
 	}

@@ -284,6 +284,9 @@ func (st *Stream) cursor() string {
 		}
 	}
 	h.mu.Unlock()
+	if since, isSplit := st.s.cfg.Watermarks.Split(); isSplit {
+		c[splitKey] = mark{sent: &sentSet{at: since.UnixMilli()}}
+	}
 	return c.String()
 }
 
