@@ -135,6 +135,7 @@ func (w *fixture) populate(l *log) population {
 	w.write(store.Mutation{Key: schema.Sent(ann.User, schema.SendProfile, ""), Op: store.Put, Value: schema.Document(schema.SentActivity{})})
 	synctest.Wait()
 	l.hold(true)
+	w.write(schema.NewEvent(ann.User, social.PostEdited, notice.ID, schema.EventDetails{}))
 	name := "anna"
 	_, err = w.users.Update(ctx, ann, ann.User, social.UserPatch{Username: &name})
 	w.must(err)

@@ -1,11 +1,15 @@
 package fanout_test
 
 import (
+	"fmt"
+	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -212,5 +216,48 @@ func TestDeletedAccountLeavesNoWebhookRows(t *testing.T) {
 		// Made on the other side of a network split.
 		w.hook(ann, "like", "message:news")
 		w.none()
+	})
+}
+
+func TestEventsReachTheWebhooksThatWereUnreachable(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		ann, bob, operators := w.signUp("ann"), w.signUp("bob"), social.Identity{User: social.Operators}
+		at := func(who social.Identity) store.Partition { return servicetest.PartitionOf(schema.User(who.User).Slot) }
+		for i := 0; at(ann) == at(bob) || at(ann) == at(operators); i++ {
+			ann = w.signUp(fmt.Sprint("ann", i))
+		}
+		events := []string{social.PostCreated, "like", social.PostEdited}
+		anns, bobs, theirs := w.hook(ann, events[2]), w.hook(bob, events[2]), w.hook(operators, events...)
+		var isCutOff atomic.Bool
+		isCutOff.Store(true)
+		w.rows.Fail(func(keys []store.Key, _ bool) error {
+			isOfWebhook := func(k store.Key) bool {
+				return k.Family == schema.FamilyWebhook && k.Slot != schema.User(ann.User).Slot
+			}
+			if isCutOff.Load() && slices.ContainsFunc(keys, isOfWebhook) {
+				return store.ErrUnavailable
+			}
+			return nil
+		})
+		w.start(newLog(w), true, nil)
+		time.Sleep(time.Second)
+		post := w.post(ann, social.NewPost{Text: "hello"})
+		time.Sleep(time.Second)
+		w.must(w.posts.Like(t.Context(), bob, post))
+		time.Sleep(time.Second)
+		_, err := w.posts.Revise(t.Context(), ann, post, social.PostPatch{Text: new("hello @bob")})
+		w.must(err)
+		time.Sleep(time.Minute)
+		wantIDs(t, "the author's", w.sent(ann, anns), events[2:])
+
+		isCutOff.Store(false)
+		later := w.hook(bob, events[2])
+		time.Sleep(time.Minute)
+		wantIDs(t, "that of a mentioned", w.sent(bob, bobs), events[2:])
+		wantIDs(t, "the operators'", w.sent(operators, theirs), events)
+		wantIDs(t, "one that is newer than the event", w.sent(bob, later), nil)
+		if left := w.rows.Keys(schema.FamilyWebhookEvent); len(left) > 0 {
+			t.Errorf("these are left: %v", left)
+		}
 	})
 }

@@ -34,7 +34,7 @@ type derivation struct {
 	gathered        []store.Mutation
 	since           map[store.Key]hlc.Timestamp // rows to write again if they are older than this
 	inboxes         map[string]bool             // users whose inboxes may be too long
-	operators       func(context.Context) []schema.Hook
+	operators       func(context.Context) ([]schema.Hook, error)
 	wantedCard      func(social.Post) string
 	hasFederated    func(context.Context) (bool, error)
 	hasRelays       func(context.Context) bool
@@ -146,6 +146,8 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.removeOrphans(ctx, k)
 	case schema.FamilyObject, schema.FamilyUploadPart:
 		return d.removeOverwritten(ctx, k, row)
+	case schema.FamilyWebhookEvent:
+		return d.hookLate(ctx, k, row)
 	case schema.FamilyChannel:
 		return d.channel(ctx, k)
 	case schema.FamilyPublished:

@@ -23,29 +23,30 @@ type operators struct {
 
 	mu      sync.Mutex
 	hooks   []schema.Hook
+	err     error     // store.ErrUnavailable until they have been read once
 	until   time.Time // when the cache expires
 	changes int       // number of invalidations
 }
 
-// known returns the enabled webhooks. If they cannot be read, it returns the last known ones.
-func (o *operators) known(ctx context.Context) []schema.Hook {
+// known returns the enabled webhooks. If they cannot be read, it returns the last known ones, or
+// store.ErrUnavailable if this node has never read them.
+func (o *operators) known(ctx context.Context) ([]schema.Hook, error) {
 	now := time.Now()
 	o.mu.Lock()
-	hooks, changes, fresh := o.hooks, o.changes, now.Before(o.until)
+	hooks, err, changes, fresh := o.hooks, o.err, o.changes, now.Before(o.until)
 	o.mu.Unlock()
 	if fresh {
-		return hooks
+		return hooks, err
 	}
-	found, err := lookup.Webhooks(ctx, o.rows, social.Operators)
-	if err != nil {
-		found = hooks
+	if found, failed := lookup.Webhooks(ctx, o.rows, social.Operators); failed == nil {
+		hooks, err = found, nil
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.changes == changes {
-		o.hooks, o.until = found, now.Add(operatorsTTL)
+		o.hooks, o.err, o.until = hooks, err, now.Add(operatorsTTL)
 	}
-	return found
+	return hooks, err
 }
 
 // note invalidates the cache if a change affects the operators' webhooks.

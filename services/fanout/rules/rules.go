@@ -68,7 +68,10 @@ func New(cfg Config) *Set {
 	if cfg.HasRelays == nil {
 		cfg.HasRelays = func(context.Context) bool { return false }
 	}
-	return &Set{cfg: cfg, hooks: operators{rows: cfg.Rows}, readerships: newReaderships(cfg.Rows, cfg.Cache)}
+	return &Set{
+		cfg: cfg, hooks: operators{rows: cfg.Rows, err: store.ErrUnavailable},
+		readerships: newReaderships(cfg.Rows, cfg.Cache),
+	}
 }
 
 // Observe must be called with every change in this node's log. It is cheap.

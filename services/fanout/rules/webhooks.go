@@ -26,54 +26,95 @@ func (d *derivation) hook(ctx context.Context, user, event, notification string)
 			ms = append(ms, schema.NewDelivery(user, h.ID, event, notification))
 		}
 	}
-	for _, h := range d.operators(d.reads) {
-		if h.ShouldReceive(event, notification) {
-			ms = append(ms, schema.NewDeliveryOf(social.Operators, h.ID, event, notification, schema.EventDetails{User: user}))
-		}
+	if err := d.addAbsent(ctx, ms); err != nil {
+		return err
 	}
-	return d.addAbsent(ctx, ms)
+	return d.hookOf(ctx, social.Operators, event, notification, schema.EventDetails{User: user})
 }
 
 // hookPost queues an event about a post for the webhooks of its author, of the users that it
 // mentions or replies to and, if it is public, of the operators. subject is an id that contains the
-// time of the event. Webhooks in unreachable partitions are skipped, because the change to the post
-// must not wait for them.
+// time of the event.
 func (d *derivation) hookPost(ctx context.Context, event, subject string, p social.Post, concerned ...string) error {
 	if event == social.PostCreated || event == social.PostEdited {
 		if restored, err := d.restoredAt(schema.Post(p.ID).Slot); err != nil || restored != 0 && social.TimeOf(subject).Before(restored.Time()) {
 			return err
 		}
 	}
-	about := schema.EventDetails{Post: p}
-	var ms []store.Mutation
+	if p.Visibility == social.Public {
+		concerned = append(slices.Clip(concerned), social.Operators)
+	}
 	for i, user := range concerned {
 		if user == "" || slices.Contains(concerned[:i], user) {
 			continue
 		}
-		hooks, err := lookup.Webhooks(d.reads, d.rows, user)
-		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+		if err := d.hookOf(ctx, user, event, subject, schema.EventDetails{Post: p}); err != nil {
 			return err
 		}
-		for _, h := range hooks {
-			if h.ShouldReceive(event, subject) {
-				ms = append(ms, schema.NewDeliveryOf(user, h.ID, event, subject, about))
-			}
+	}
+	return nil
+}
+
+// hookOf queues an event for the webhooks of one account. The change must not wait for those that are unreachable. So
+// the event is then written to their slot as a hint, and hookLate takes over once that is delivered.
+func (d *derivation) hookOf(ctx context.Context, user, event, subject string, about schema.EventDetails) error {
+	var hooks []schema.Hook
+	var err error
+	if user == social.Operators {
+		hooks, err = d.operators(d.reads)
+	} else {
+		hooks, err = lookup.Webhooks(d.reads, d.rows, user)
+	}
+	if errors.Is(err, store.ErrUnavailable) {
+		return d.add(ctx, schema.NewEvent(user, event, subject, about))
+	}
+	if err != nil {
+		return err
+	}
+	return d.addAbsent(ctx, deliveries(user, hooks, event, subject, about))
+}
+
+// hookLate replaces the row of schema.NewEvent by deliveries to the webhooks that existed at the time of its event.
+func (d *derivation) hookLate(ctx context.Context, k store.Key, row crdt.Row) error {
+	if !row.Exists() {
+		return nil
+	}
+	e, err := schema.DecodeDelivery(row)
+	if err != nil {
+		return err
+	}
+	user := schema.Account(k)
+	hooks, err := lookup.Webhooks(d.reads, d.rows, user)
+	if err != nil {
+		return err
+	}
+	isNewer := func(h schema.Hook) bool { return social.TimeOf(h.ID).After(social.TimeOf(e.Subject)) }
+	ms := deliveries(user, slices.DeleteFunc(hooks, isNewer), e.Event, e.Subject, e.Details)
+	if err := d.addAbsent(ctx, ms); err != nil {
+		return err
+	}
+	return d.add(ctx, present(k, false)) // in the same partition, and so not before the deliveries
+}
+
+// deliveries returns those of an event to the webhooks that subscribe to it.
+func deliveries(
+	user string, hooks []schema.Hook, event, subject string, about schema.EventDetails,
+) (ms []store.Mutation) {
+	for _, h := range hooks {
+		if h.ShouldReceive(event, subject) {
+			ms = append(ms, schema.NewDeliveryOf(user, h.ID, event, subject, about))
 		}
 	}
-	if p.Visibility == social.Public {
-		for _, h := range d.operators(d.reads) {
-			if h.ShouldReceive(event, subject) {
-				ms = append(ms, schema.NewDeliveryOf(social.Operators, h.ID, event, subject, about))
-			}
-		}
-	}
-	return d.addAbsent(ctx, ms)
+	return ms
 }
 
 // hookNew queues a new public post for the operators' webhooks. Reposts are sent as notifications
 // instead.
 func (d *derivation) hookNew(ctx context.Context, author, id string, a schema.Audience) error {
-	if a.Visibility != social.Public || d.isHistory(social.TimeOf(id)) || len(d.operators(d.reads)) == 0 {
+	if a.Visibility != social.Public || d.isHistory(social.TimeOf(id)) {
+		return nil
+	}
+	if hooks, err := d.operators(d.reads); err == nil && len(hooks) == 0 {
 		return nil
 	}
 	row, err := d.get(schema.Post(id))

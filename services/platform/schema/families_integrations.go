@@ -24,9 +24,14 @@ var (
 	FamilyWebhookDelivery = family(Kind{Number: 51, Name: "webhook deliveries", Key: Parts{userID("user"), label("webhook"), label("delivery")},
 		Origin: from(FamilyNotification, FamilyChannelMessage), Lifetime: withWebhook, Handler: nobody,
 		Restore: notRestored("they may have been sent since")})
-	FieldProgress     = field(Field{Number: 1, Name: "progress"}, FamilyWebhookDelivery) // a single register, so that a state is never combined with the times of another
-	FieldEventDetails = field(Field{Number: 2, Name: "matter"}, FamilyWebhookDelivery)   // see EventDetails
-	FieldAct          = field(Field{Number: 3, Name: "act"}, FamilyWebhookDelivery)      // the action that an accepted delivery reported
+	FieldProgress = field(Field{Number: 1, Name: "progress"}, FamilyWebhookDelivery) // a single register, so that a state is never combined with the times of another
+	FieldAct      = field(Field{Number: 3, Name: "act"}, FamilyWebhookDelivery)      // the action that an accepted delivery reported
+
+	// FamilyWebhookEvent has the events for accounts whose webhooks could not be read: see NewEvent.
+	FamilyWebhookEvent = family(Kind{Number: 56, Name: "events for webhooks", Key: Parts{userID("user"), label("event")},
+		Origin: from(FamilyNotification, FamilyAuthorPost, FamilyEdit), Lifetime: withAccount, Handler: leader,
+		Feature: feature(Feature{Name: "posts that need not wait for unreachable webhooks", Version: 7})})
+	FieldEventDetails = field(Field{Number: 2, Name: "matter"}, FamilyWebhookDelivery, FamilyWebhookEvent) // EventDetails
 )
 
 // Readers of the change feed.

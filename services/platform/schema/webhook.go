@@ -298,6 +298,13 @@ func NewDeliveryOf(user, webhook, event, subject string, about EventDetails) sto
 	return m
 }
 
+// NewEvent is like NewDeliveryOf, for whichever webhooks of a user want the event. DecodeDelivery reads its row.
+func NewEvent(user, event, subject string, about EventDetails) store.Mutation {
+	m := NewDeliveryOf(user, user, event, subject, about)
+	m.Key = pair(FamilyWebhookEvent, user, DeliveryID(user, event, subject))
+	return m
+}
+
 // SetProgress returns the mutation that records the progress of a delivery. It does
 // nothing if the delivery is gone.
 func SetProgress(k store.Key, p Progress) store.Mutation {
