@@ -11,11 +11,13 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"grapevine/services/social"
 )
 
 // The rules that a cluster can break.
 const (
-	PollingMissesNothing = "polling-misses-nothing" // an app that polls by ID is shown every item made without a fault
+	PollingMissesNothing = "polling-misses-nothing" // an app that polls by ID is shown every item
 	SidesKeepServing     = "sides-keep-serving"     // a node that reaches a reader's account serves the reader's lists
 	StreamsDeliver       = "streams-deliver"        // a stream sends each post, mention and deletion, or reports a gap
 	LaterRequestWins     = "later-request-wins"     // a failed request does not overwrite a later one
@@ -30,7 +32,7 @@ const (
 	requestTimeout      = 20 * time.Second
 )
 
-// Config configures a Community. All fields but LosesDisks are required.
+// Config configures a Community. All fields but LosesDisks and MayMiss are required.
 type Config struct {
 	Seed      uint64
 	Transport http.RoundTripper
@@ -40,6 +42,8 @@ type Config struct {
 	Fail func(rule, detail string)
 	// LosesDisks means that an acknowledged write may be lost.
 	LosesDisks bool
+	// MayMiss reports whether polling may miss a post, given the times of its ID and of its confirmation.
+	MayMiss func(dated, confirmed time.Time) bool
 }
 
 // Community is some authors, and a reader who follows them with several apps. Chat and Judge must not run concurrently.
@@ -110,6 +114,20 @@ func (c *Community) calm() {
 	if n := len(c.faults); n > 0 && c.faults[n-1].to.IsZero() {
 		c.faults[n-1].to = time.Now()
 	}
+}
+
+// MayMiss reports how many posts polling may miss, and how many there are.
+func (c *Community) MayMiss() (excused, all int) {
+	for _, p := range c.posts {
+		if c.mayMiss(p) {
+			excused++
+		}
+	}
+	return excused, len(c.posts)
+}
+
+func (c *Community) mayMiss(p *post) bool {
+	return !c.wasCalm(p.made) || c.cfg.MayMiss != nil && c.cfg.MayMiss(social.TimeOf(p.id), p.made.to)
 }
 
 // wasCalm reports whether there was no fault during a request, or just before or after it.

@@ -24,7 +24,7 @@ type audience struct {
 func (r *run) openAudience(ctx context.Context) (stop func(), err error) {
 	a := new(audience)
 	a.Community, err = readers.Open(ctx, readers.Config{
-		Seed: r.Seed, Transport: http.DefaultTransport,
+		Seed: r.Seed, Transport: http.DefaultTransport, MayMiss: r.rig.mayMiss,
 		LosesDisks: r.Nodes < fewest, // otherwise a write is on two, and a plan loses one at a time
 		Nodes: func() (urls []string) {
 			for _, n := range r.load.nodes.All() {

@@ -56,6 +56,8 @@ type rig struct {
 	// For the witness:
 	members        int  // the fewest nodes that the ring may have; 0 before noteSettled
 	hasRingChanged bool // or a node's data, since noteSettled
+
+	timeline timeline
 }
 
 func newRig(c *cluster.Cluster, l *lab.Lab, to *crowd) *rig {

@@ -77,7 +77,7 @@ func newRun(cfg Config) *run {
 func Run(ctx context.Context, cfg Config) (*Report, error) {
 	r := newRun(cfg)
 	r.jobLoad, r.load.hasLikes = &jobLoad{crowd: r.load}, true
-	r.env = []string{"GRAPEVINE_REPLACE_AFTER=15s"} // within many of the faults
+	r.env = []string{"GRAPEVINE_REPLACE_AFTER=" + replaceAfter.String()}
 	return r.perform(ctx, r.steps)
 }
 
@@ -199,7 +199,6 @@ func (r *run) steps(ctx context.Context) error {
 			continue
 		}
 		r.say("%v", s)
-		r.audience.Disturb()
 		if err := r.rig.do(ctx, s); err != nil {
 			return err
 		}
@@ -257,6 +256,7 @@ func (r *run) judge(ctx context.Context, last bool) error {
 	}
 	if r.audience != nil {
 		r.report.Faults = append(r.report.Faults, r.audience.judge(ctx)...)
+		r.report.MayMiss, r.report.Polled = r.audience.MayMiss()
 	}
 	r.report.Ended = r.rig.Ended()
 	r.say("compared %d answers in %s: %s", v.Answers, time.Since(begun).Round(time.Millisecond), r.report.outcome())

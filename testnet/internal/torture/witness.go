@@ -146,6 +146,7 @@ func (r *rig) update(change func()) {
 	defer r.mu.Unlock()
 	change()
 	r.updateExcuses()
+	r.updateTimeline()
 }
 
 // noteStep records how a step that is about to begin changes the ring.
