@@ -113,6 +113,35 @@ func TestAnAttemptThatReturnsAfterTheDeletionIsNeverSeen(t *testing.T) {
 	}
 }
 
+func TestUsingAKeyAgainDoesNotHideAnAttemptOfItsEarlierPost(t *testing.T) {
+	for _, isDeletedFirst := range []bool{true, false} {
+		t.Run(fmt.Sprint("deleted first: ", isDeletedFirst), func(t *testing.T) {
+			withAttempts(t, func(a attempts) {
+				remove := func(id string) { a.send(http.StatusNoContent, 1, a.ada, "DELETE /v1/posts/"+id, "", "") }
+				later := func(text string) string {
+					a.SkipTime(schema.KeyLife + time.Hour)
+					return a.attempt(1, fmt.Sprintf(`{"text":%q}`, text))
+				}
+				lost := a.lose(`{"text":"regretted"}`)
+				first := a.attempt(1, `{"text":"regretted"}`)
+				if isDeletedFirst {
+					remove(first)
+				}
+				second, third := later("second"), later("third")
+				if !isDeletedFirst {
+					remove(first)
+				}
+				remove(second)
+				a.Equal(third, a.attempt(1, `{"text":"third"}`))
+				a.neverHas(lost)
+				for i := range a.Nodes {
+					a.Reads(i, a.bob, "/v1/users/@ada/posts", "third")
+				}
+			})
+		})
+	}
+}
+
 func TestAnAttemptThatReturnsAfterAnEditDoesNotShowTheOldText(t *testing.T) {
 	withAttempts(t, func(a attempts) {
 		lost := a.lose(`{"text":"old"}`)

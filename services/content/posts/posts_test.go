@@ -330,6 +330,18 @@ func TestAKeyMakesANewPostAfterTwoDays(t *testing.T) {
 	}
 }
 
+func TestAKeyThatIsUsedEveryWeekRemembersOneYear(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	for range 60 {
+		f.post(t, f.ann, social.NewPost{Text: "good morning", Key: "k"})
+		f.at.Add((7 * 24 * time.Hour).Milliseconds())
+	}
+	if key, err := f.rows.Get(t.Context(), schema.Idempotency(f.ann.User, "k")); len(key.Births) != 53 {
+		t.Errorf("%d uses, %v; want 53", len(key.Births), err)
+	}
+}
+
 func TestOldKeysAreForgotten(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -14,9 +15,10 @@ import (
 // of their idempotency key, and one stays. See "One key, one post" in services/DESIGN.md.
 
 const (
-	// KeyLife is how long an idempotency key stands for the same request.
+	// KeyLife is how long an idempotency key stands for the same request. Some apps send a hash of the text as the key,
+	// so a later post can use it again.
 	KeyLife = 48 * time.Hour
-	// AttemptLife is how long the row of a post's key is kept, for an attempt on a node that is away.
+	// AttemptLife is how long each use of a post's key is remembered, for an attempt on a node that is away.
 	AttemptLife = 365 * 24 * time.Hour
 )
 
@@ -33,8 +35,9 @@ func DeletedAttempt(p social.Post) []store.Mutation {
 	if p.KeyHash == "" {
 		return nil
 	}
-	key, deleted := pair(FamilyIdempotency, p.Author, p.KeyHash), Text(FieldDeletedAttempt, p.ID)
-	return []store.Mutation{{Key: key, Op: store.Update, Fields: []store.FieldValue{deleted}}}
+	deletion := AddBirth(pair(FamilyIdempotency, p.Author, p.KeyHash), []byte(p.ID))
+	deletion.Fields = []store.FieldValue{Flag(FieldDeletedAttempt, true)}
+	return []store.Mutation{deletion}
 }
 
 // FormerID is the key that records that an attempt was merged into a post.
@@ -57,7 +60,17 @@ func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.
 	if key.Key.Family != FamilyIdempotency || len(key.Row.Births) < 2 || fault.KeepAttempts.IsOn() {
 		return nil
 	}
-	author, ids := First(key.Key), attemptsIn(key)
+	for _, ids := range requestsIn(key) {
+		if ms := v.settle(key, ids, get); len(ms) > 0 {
+			return ms
+		}
+	}
+	return nil
+}
+
+// settle is Reconcile for the attempts of one request.
+func (v ClusterVersion) settle(key store.Entry, ids []string, get func(store.Key) crdt.Row) []store.Mutation {
+	author := First(key.Key)
 	stays, isDeleted := keptAttempt(key.Row, ids)
 	for _, id := range ids {
 		if id == stays {
@@ -79,32 +92,50 @@ func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.
 	return nil
 }
 
-// attemptsIn returns the IDs in the row of an idempotency key, ascending, without those from an earlier use of the key.
-func attemptsIn(key store.Entry) (ids []string) {
+// requestsIn returns the IDs in the row of an idempotency key, ascending. Those within KeyLife of the first are the
+// attempts of one request, and the next begins another.
+func requestsIn(key store.Entry) (requests [][]string) {
+	var ids []string
 	for _, b := range key.Row.Births {
 		if s, isID := social.SlotOf(string(b.Value)); isID && store.Slot(s) == key.Key.Slot {
 			ids = append(ids, string(b.Value))
 		}
 	}
 	slices.Sort(ids)
-	for len(ids) > 0 && social.TimeOf(ids[len(ids)-1]).Sub(social.TimeOf(ids[0])) > KeyLife {
-		ids = ids[1:]
+	for _, id := range slices.Compact(ids) {
+		if last := len(requests) - 1; last >= 0 && MayBeAttempts(requests[last][0], id) {
+			requests[last] = append(requests[last], id)
+		} else {
+			requests = append(requests, []string{id})
+		}
 	}
-	return ids
+	return requests
+}
+
+// MayBeAttempts reports whether two IDs of a slot are close enough in time to be different attempts of one request.
+func MayBeAttempts(a, b string) bool {
+	return a != b && social.TimeOf(a).Sub(social.TimeOf(b)).Abs() <= KeyLife
 }
 
 // keptAttempt returns the attempt that decides what becomes of all: a deleted one, or else the latest. That is
 // usually the one whose response the client got.
 func keptAttempt(key crdt.Row, ids []string) (id string, isDeleted bool) {
-	for _, f := range key.Fields {
-		if f.ID == FieldDeletedAttempt && slices.Contains(ids, string(f.Value)) {
-			id = max(id, string(f.Value))
+	for _, b := range key.Births {
+		if _, isDeletion := fieldOf(key, b, FieldDeletedAttempt); isDeletion && slices.Contains(ids, string(b.Value)) {
+			id = max(id, string(b.Value))
 		}
 	}
-	if id != "" || len(ids) == 0 {
-		return id, id != ""
+	return cmp.Or(id, ids[len(ids)-1]), id != ""
+}
+
+// fieldOf returns the value of a field under one birth of a row.
+func fieldOf(row crdt.Row, b crdt.Birth, id uint8) ([]byte, bool) {
+	for _, f := range row.Fields {
+		if f.ID == id && f.Birth == b.Dot {
+			return f.Value, true
+		}
 	}
-	return ids[len(ids)-1], false
+	return nil, false
 }
 
 // attempt is a post with its row.

@@ -132,7 +132,7 @@ var (
 	_             = field(Field{Number: 3, Name: "unanswered"}, FamilyIdempotency) // only in old rows
 	// The key is that of a post, so the row is kept for AttemptLife.
 	FieldOfPost = field(Field{Number: 4, Name: "of a post", Feature: mergedAttempts}, FamilyIdempotency)
-	// The ID of an attempt that was deleted.
+	// The attempt that this birth names was deleted.
 	FieldDeletedAttempt = field(Field{Number: 5, Name: "deleted attempt", Feature: mergedAttempts}, FamilyIdempotency)
 
 	FamilyReach = family(Kind{Number: 19, Name: "changes of visibility", Key: Parts{userID("user"), label("what")},

@@ -51,29 +51,29 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 	if err := CheckKey(o.Key); err != nil {
 		return none, err
 	}
-	remember := func(w *store.Write, id string) error { return o.remember(ctx, w, id) }
-	for isRetry := false; ; isRetry = true {
+	var expired crdt.Row // of a post's key that now stands for a new request
+	remember := func(w *store.Write, id string) error { return o.remember(ctx, w, id, expired) }
+	for mayRetry := o.isOfPost(); ; {
 		made, err := act(remember)
-		if errors.Is(err, store.ErrUncertain) && !errors.Is(err, store.ErrAbandoned) && o.isOfPost() && !isRetry {
+		if mayRetry && errors.Is(err, store.ErrUncertain) && !errors.Is(err, store.ErrAbandoned) {
+			mayRetry = false
 			continue // if both attempts are stored, they are merged
 		}
 		if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrUncertain) {
 			return made, err
 		}
 		used, unread := o.repeat(ctx)
-		switch last, _ := used.Last(); {
+		switch last := lastUse(used); {
 		case errors.Is(unread, store.ErrNotFound):
 			return made, err
 		case unread != nil: // the failure may be only because the action has happened
 			return none, fmt.Errorf("look up an idempotency key: %w", unread)
-		case !o.isOfPost() || isRetry || o.Now().Sub(usedAt(last)) <= schema.KeyLife:
+		case !o.isOfPost() || o.age(last) <= schema.KeyLife:
 			return conflictIfDeleted(find(ctx, string(last.Value)))
+		case expired.Exists():
+			return made, err
 		}
-		// The row of a post outlasts its key, which now stands for a new request.
-		expiry := store.Write{Mutations: []store.Mutation{schema.RemoveAsRead(o.Row(), used)}}
-		if _, err := o.Rows.Write(ctx, expiry); err != nil {
-			return none, fmt.Errorf("remove an expired idempotency key: %w", err)
-		}
+		expired = used
 	}
 }
 
@@ -107,10 +107,18 @@ func (o Once) Row() store.Key {
 	return schema.Idempotency(o.User, o.Key)
 }
 
-// remember implements Remember.
-func (o Once) remember(ctx context.Context, w *store.Write, id string) error {
+// remember implements Remember. It keeps the earlier uses in an expired row, since their attempts can still arrive.
+func (o Once) remember(ctx context.Context, w *store.Write, id string, expired crdt.Row) error {
 	row := o.Row()
 	put := store.Mutation{Key: row, Op: store.Put, If: store.IfAbsent, Value: []byte(id)}
+	if expired.Exists() {
+		put = schema.AddBirth(row, put.Value)
+		for _, use := range expired.Births {
+			if o.age(use) > schema.AttemptLife {
+				put.Ends = append(put.Ends, use.Dot)
+			}
+		}
+	}
 	if o.isOfPost() {
 		put.Fields = []store.FieldValue{schema.Flag(schema.FieldOfPost, true)}
 	}
@@ -131,11 +139,24 @@ func (o Once) remember(ctx context.Context, w *store.Write, id string) error {
 		if schema.IsSet(e.Row, schema.FieldOfPost) {
 			life = schema.AttemptLife
 		}
-		if last, ok := e.Row.Last(); ok && o.Now().Sub(usedAt(last)) > life {
+		if o.age(lastUse(e.Row)) > life {
 			w.Mutations = append(w.Mutations, store.Mutation{Key: e.Key, Op: store.Remove})
 		}
 	}
 	return nil
+}
+
+func (o Once) age(use crdt.Birth) time.Duration { return o.Now().Sub(usedAt(use)) }
+
+// lastUse returns the birth of a key's row that names the newest object.
+func lastUse(key crdt.Row) crdt.Birth {
+	last, _ := key.Last()
+	for _, use := range key.Births {
+		if usedAt(use).After(usedAt(last)) {
+			last = use
+		}
+	}
+	return last
 }
 
 // usedAt returns when a key was used: the time in the id that it names or, if the id has none,
