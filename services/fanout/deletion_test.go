@@ -44,10 +44,10 @@ func TestUnknownRepostKeepsItsIndexRow(t *testing.T) {
 	ann, bob := w.signUp("ann"), w.signUp("bob")
 	post := w.post(ann, social.NewPost{Text: "hello"})
 	w.must(w.posts.Repost(t.Context(), bob, post))
-	w.write(schema.RepostRemoval(bob.User, post, crdt.Row{})...)
+	w.write(schema.RepostRemoval(schema.Reposted(bob.User, post), crdt.Row{})...)
 	row, err := w.rows.Get(t.Context(), schema.Reposted(bob.User, post))
 	w.must(err)
-	w.write(schema.RepostRemoval(bob.User, post, row)...)
+	w.write(schema.RepostRemoval(schema.Reposted(bob.User, post), row)...)
 	if left := append(w.rows.Keys(schema.FamilyReposted), w.rows.Keys(schema.FamilyPost)...); len(left) != 1 || left[0] != schema.Post(post) {
 		t.Errorf("after the repost was taken back there are %v", left)
 	}

@@ -47,6 +47,8 @@ type Config struct {
 	// Watermarks are told of new ids, and bound the pages of an author. Both may be nil.
 	Watermarks  *watermark.Watermarks
 	PartitionOf func(store.Slot) store.Partition
+	// Version is the cluster's, and may be nil.
+	Version schema.ClusterVersion
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Cache holds decoded posts, counts and filters. If nil, nothing is cached.
@@ -63,6 +65,7 @@ type Config struct {
 type Service struct {
 	watermarks  *watermark.Watermarks
 	partitionOf func(store.Slot) store.Partition
+	version     schema.ClusterVersion
 
 	rows  store.Rows
 	users Directory
@@ -100,7 +103,7 @@ func New(cfg Config) *Service {
 	if s.steady == nil {
 		s.steady = func() bool { return true }
 	}
-	s.watermarks, s.partitionOf = cfg.Watermarks, cfg.PartitionOf
+	s.watermarks, s.partitionOf, s.version = cfg.Watermarks, cfg.PartitionOf, cfg.Version
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -49,28 +48,18 @@ func (s *Service) RepostWith(
 		return err
 	}
 	defer s.watermarks.Begin(watermark.Writing).End()
-	now := s.now()
 	slot, _ := social.SlotOf(who.User)
-	p := social.Post{
-		ID: social.OrderedID(slot, now), Author: who.User, Visibility: v,
-		CreatedAt: now.UTC().Truncate(time.Millisecond), RepostOf: original.ID, LocalOnly: original.LocalOnly,
-	}
-	ms, key := creation(p, "").Mutations, schema.Reposted(who.User, original.ID)
-	if social.IsRemote(original.Author) {
-		ms[1].Fields = append(ms[1].Fields, schema.Flag(schema.FieldFederates, true))
-	}
-	if s.federation != nil && s.federation.On(ctx) { // its end is then an Undo, and not a Delete
-		ms[1].Fields = append(ms[1].Fields, schema.Flag(schema.FieldIsRepost, true))
-	}
+	repost := social.OrderedID(slot, s.now())
+	key, other := schema.Reposted(who.User, original.ID), schema.PrivatelyReposted(who.User, original.ID)
 	if v == social.Followers {
-		if key = schema.PrivatelyReposted(who.User, original.ID); !self.reposts {
-			ms = append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldRepostsPrivately, true)))
-		}
+		key, other = other, key
 	}
-	ms = append(ms, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent, Value: []byte(p.ID)})
-	other := schema.PrivatelyReposted(who.User, original.ID)
-	if key == other {
-		other = schema.Reposted(who.User, original.ID)
+	put := schema.PutRepost(key, repost, v == social.Unlisted)
+	put.If = store.IfAbsent
+	federates := s.federation != nil && s.federation.On(ctx)
+	ms := append(schema.NewRepost(key, repost, v == social.Unlisted, original, federates), put)
+	if v == social.Followers && !self.reposts {
+		ms = append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldRepostsPrivately, true)))
 	}
 	return txn.Run(ctx, who.User, func(tx context.Context) error {
 		rows, err := s.rows.GetMany(tx, []store.Key{other})
@@ -82,8 +71,29 @@ func (s *Service) RepostWith(
 				return err
 			}
 		}
-		return s.mark(tx, further...)
+		repeat, err := s.repeatRepost(tx, who, original.ID, v)
+		if err != nil {
+			return err
+		}
+		return s.mark(tx, append(repeat, further...)...)
 	})
+}
+
+// repeatRepost returns the mutations that make a repost outlast an earlier removal on the other side of a split.
+// As in txn.Affirm, the repeat of a remote account is only a duplicate.
+func (s *Service) repeatRepost(
+	tx context.Context, who social.Identity, original string, v social.Visibility,
+) (ms []store.Mutation, _ error) {
+	if social.IsRemote(who.User) || !s.version.Enables(schema.TimedRemovals) {
+		return nil, nil
+	}
+	rows, err := s.repostRows(tx, who, original)
+	for i, k := range repostKeys(who, original) {
+		if rows[i].Exists() {
+			ms = append(ms, schema.RepeatRepost(k, rows[i], v != social.Public))
+		}
+	}
+	return ms, err
 }
 
 // repostable reports whether a user may repost a post with a visibility.
@@ -91,9 +101,13 @@ func repostable(p *social.Post, user string, v social.Visibility) bool {
 	return p.Visibility.Open() || p.Visibility == social.Followers && v == social.Followers && p.Author == user
 }
 
+func repostKeys(who social.Identity, original string) []store.Key {
+	return []store.Key{schema.Reposted(who.User, original), schema.PrivatelyReposted(who.User, original)}
+}
+
 // repostRows returns who's Reposted and PrivatelyReposted rows for a post.
 func (s *Service) repostRows(ctx context.Context, who social.Identity, original string) (both [2]crdt.Row, _ error) {
-	rows, err := s.rows.GetMany(ctx, []store.Key{schema.Reposted(who.User, original), schema.PrivatelyReposted(who.User, original)})
+	rows, err := s.rows.GetMany(ctx, repostKeys(who, original))
 	if err != nil {
 		return both, fmt.Errorf("read repost of %s: %w", original, err)
 	}
@@ -106,9 +120,9 @@ func (s *Service) RepostOf(ctx context.Context, who social.Identity, original st
 	if err != nil {
 		return nil, err
 	}
-	birth, found := rows[0].Last()
+	birth, found := rows[0].First()
 	if !found {
-		birth, _ = rows[1].Last()
+		birth, _ = rows[1].First()
 	}
 	return s.View(ctx, who, string(birth.Value))
 }

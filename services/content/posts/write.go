@@ -220,13 +220,8 @@ func (s *Service) referred(ctx context.Context, who social.Identity, field, id s
 // posts and, if it is direct, in the author's conversations. All are in the author's slot. A remote
 // author has only the first two.
 func creation(p social.Post, answered string) store.Write {
-	post := store.Mutation{Key: schema.Post(p.ID), Op: store.Put, Value: schema.EncodePost(p)}
-	post.Fields = schema.Named(p.Text, p.Entities)
-	if p.RepostOf != "" {
-		post.Fields = []store.FieldValue{{ID: schema.FieldRepostOf, Value: []byte(p.RepostOf)}}
-	}
-	post.Fields = append(post.Fields, schema.Extras(p)...)
-	write := store.Write{Mutations: append(make([]store.Mutation, 0, 3), post, schema.NewAuthorPost(p, answered))}
+	post, listed := schema.NewPost(p, answered)
+	write := store.Write{Mutations: append(make([]store.Mutation, 0, 3), post, listed)}
 	if social.IsRemote(p.Author) {
 		return write
 	}

@@ -143,7 +143,7 @@ func (d *derivation) purgePosts(ctx context.Context, user string) error {
 		},
 		func(e store.Entry) error { return d.add(ctx, present(schema.Post(schema.Other(e.Key)), false)) },
 		func(e store.Entry) error { return d.withdraw(ctx, user, schema.Other(e.Key), e.Row) },
-		func(e store.Entry) error { return d.removeTombstone(ctx, user, schema.Other(e.Key)) },
+		func(e store.Entry) error { return d.removeTombstone(ctx, e) },
 	}
 	return d.pages(schema.FamilyAuthorPost, schema.User(user), func(page []store.Entry) error {
 		for _, step := range steps {
@@ -216,18 +216,13 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 			return err
 		}
 		return d.retract(ctx, m)
-	case schema.FamilyRepost: // the post is deleted, so delete the repost too
-		reposted, err := d.getFromAnyOwner(schema.Reposted(other, owner))
+	case schema.FamilyRepost, schema.FamilyPrivateRepost: // the post is deleted, so delete the repost too
+		source := otherSide(e.Key)
+		reposted, err := d.getFromAnyOwner(source)
 		if err != nil {
 			return err
 		}
-		return d.add(ctx, append(schema.RepostRemoval(other, owner, reposted), present(e.Key, false))...)
-	case schema.FamilyPrivateRepost:
-		reposted, err := d.getFromAnyOwner(schema.PrivatelyReposted(other, owner))
-		if err != nil {
-			return err
-		}
-		return d.add(ctx, append(schema.PrivateRepostRemoval(other, owner, reposted), present(e.Key, false))...)
+		return d.add(ctx, append(schema.RepostRemoval(source, reposted), present(e.Key, false))...)
 	}
 	if source, reverse, paired := schema.Pair(e.Key); paired {
 		return d.add(ctx, present(source, false), present(reverse, false))

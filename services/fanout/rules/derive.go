@@ -105,12 +105,8 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.postedArrived(ctx, k, row)
 	case schema.FamilyAuthorPost:
 		return d.post(ctx, owner, other, row)
-	case schema.FamilyReposted:
+	case schema.FamilyReposted, schema.FamilyPrivatelyReposted:
 		return d.reposted(ctx, k, row)
-	case schema.FamilyPrivatelyReposted:
-		if err := d.removeUndoneReposts(ctx, k, row); err != nil {
-			return err
-		}
 	case schema.FamilyWithheld:
 		return d.withheld(ctx, k, row)
 	case schema.FamilyEdit:

@@ -149,11 +149,11 @@ func (d *derivation) removeNotificationsAbout(ctx context.Context, author, post 
 
 // removeTombstone removes the author post row and the edits of a deleted post, which record the
 // deletion. This is the last step.
-func (d *derivation) removeTombstone(ctx context.Context, author, id string) error {
-	if err := d.removePostChildren(ctx, id, true); err != nil {
+func (d *derivation) removeTombstone(ctx context.Context, listed store.Entry) error {
+	if err := d.removePostChildren(ctx, schema.Other(listed.Key), true); err != nil {
 		return err
 	}
-	return d.add(ctx, present(schema.AuthorPost(author, id), false))
+	return d.add(ctx, present(listed.Key, false))
 }
 
 // removeLeftovers treats any rows still under a post whose tombstone was removed as late writes. An
@@ -207,61 +207,6 @@ func (d *derivation) removeUnder(ctx context.Context, id string, rows []store.En
 		}
 	}
 	return nil
-}
-
-// reposted makes the post's reverse index row match the user's repost. If both sides of a network
-// split created a repost, the earlier one is kept.
-func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) error {
-	user, post, _ := schema.Split(k)
-	first, _ := row.First()
-	for _, birth := range row.Births {
-		if birth.Dot == first.Dot {
-			continue
-		}
-		formerID := present(schema.FormerID(string(first.Value), string(birth.Value)), true)
-		if err := d.add(ctx, append(schema.PostRemoval(user, string(birth.Value)), formerID)...); err != nil {
-			return err
-		}
-	}
-	if !row.Exists() {
-		if err := d.removeWithAction(ctx, schema.Edited(user, post), k); err != nil {
-			return err
-		}
-	}
-	if err := d.removeUndoneReposts(ctx, k, row); err != nil {
-		return err
-	}
-	return d.add(ctx, reverse(schema.Repost(post, user), row))
-}
-
-// removeUndoneReposts deletes the reposts that a later removal of their row had not seen. Only the row named them,
-// so they are looked for among the user's newest reposts.
-func (d *derivation) removeUndoneReposts(ctx context.Context, k store.Key, row crdt.Row) error {
-	if row.RemovedAt == 0 {
-		return nil
-	}
-	user, original, _ := schema.Split(k)
-	var ranges []store.Range
-	for _, reach := range []schema.Reach{schema.ForAll, schema.ForLocals, schema.ForFollowers} {
-		list := schema.Reposts.For(reach)
-		ranges = append(ranges, schema.Sublist(schema.FamilyAuthorLists, user, list, "", true, pageRows))
-	}
-	lists, err := d.rows.ScanMany(d.reads, ranges...)
-	if err != nil {
-		return err
-	}
-	var keys []store.Key
-	for _, e := range slices.Concat(lists...) {
-		keys = append(keys, schema.Post(schema.Last(e.Key)))
-	}
-	reposts, err := d.rows.GetMany(d.reads, keys)
-	for i := 0; i < len(reposts) && err == nil; i++ {
-		birth, _ := reposts[i].First()
-		if birth.Time < row.RemovedAt && schema.TextOf(reposts[i], schema.FieldRepostOf) == original {
-			err = d.add(ctx, schema.RepostPostRemoval(k, keys[i].Sort)...)
-		}
-	}
-	return err
 }
 
 // revisions holds everything that the edits of a post ever linked to: hashtags, deadlines of polls, and

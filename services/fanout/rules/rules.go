@@ -107,8 +107,11 @@ func (s *Set) Derive(ctx context.Context, b Batch) (Deferred, error) {
 	d := s.derivation(ctx)
 	d.send, d.again, d.copied, d.deletedAccounts = b.Send, b.Again, b.Copied, b.DeletedAccounts
 	for _, k := range b.Tombstones {
-		author, post, _ := schema.Split(k)
-		if err := d.removeTombstone(ctx, author, post); err != nil {
+		row, err := d.get(k)
+		if schema.IsGone(row) { // otherwise another node has removed it, and the post may have been restored since
+			err = d.removeTombstone(ctx, store.Entry{Key: k, Row: row})
+		}
+		if err != nil {
 			return Deferred{}, err
 		}
 	}

@@ -128,6 +128,9 @@ var (
 		Origin: source, Lifetime: withPost, Handler: leader, Sync: removals, Cached: true, Prefetched: true, Stream: store.Published,
 		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions},
 		Feed: Feed{Type: social.TypeRepost, Public: true}, Access: Neutral, Switched: true})
+	// The repost is unlisted. Fan-out needs that to write its post again.
+	FieldUnlistedRepost = field(Field{Number: 135, Name: "unlisted", Feature: TimedRemovals},
+		FamilyReposted, FamilyPrivatelyReposted)
 	FamilyRepost = family(Kind{Number: 23, Name: "reposts", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyReposted), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published, Tie: true,
 		Notifies: []social.NotificationKind{social.NotifyRepost}})

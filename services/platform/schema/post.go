@@ -9,7 +9,6 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"grapevine/crdt"
-	"grapevine/crdt/causal"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -117,6 +116,16 @@ func decodeTexts(row crdt.Row, field uint8) ([]string, error) {
 		return nil, fmt.Errorf("%w: field %d: %w", ErrMalformed, field, err)
 	}
 	return texts, nil
+}
+
+// NewPost returns the mutations that create a post's row and its author post row.
+func NewPost(p social.Post, answered string) (post, listed store.Mutation) {
+	post = store.Mutation{Key: Post(p.ID), Op: store.Put, Value: EncodePost(p), Fields: Named(p.Text, p.Entities)}
+	if p.RepostOf != "" {
+		post.Fields = []store.FieldValue{Text(FieldRepostOf, p.RepostOf)}
+	}
+	post.Fields = append(post.Fields, Extras(p)...)
+	return post, NewAuthorPost(p, answered)
 }
 
 // NewAuthorPost returns the mutation that adds a post to its author's list, with the fields that
@@ -229,47 +238,6 @@ func DecodeEdit(row crdt.Row) (Revision, error) {
 	}
 	r.Mentions, err = decodeTexts(row, FieldEditMentions)
 	return r, err
-}
-
-// RepostRemoval returns the mutations that delete a user's reposts of a post. row is the Reposted
-// row, which names them. A repost that is not in row yet keeps its Reposted entry, since that is
-// the only way to find it.
-func RepostRemoval(user, post string, row crdt.Row) []store.Mutation {
-	return repostRemoval(Reposted(user, post), row)
-}
-
-// PrivateRepostRemoval is RepostRemoval for a PrivatelyReposted row.
-func PrivateRepostRemoval(user, post string, row crdt.Row) []store.Mutation {
-	return repostRemoval(PrivatelyReposted(user, post), row)
-}
-
-func repostRemoval(k store.Key, row crdt.Row) []store.Mutation {
-	removal := store.Mutation{Key: k, Op: store.Remove, Ends: []causal.Dot{}}
-	for _, birth := range row.Births {
-		removal.Ends = append(removal.Ends, birth.Dot)
-	}
-	return append(repostPostsRemoval(k, row), removal)
-}
-
-// Unrepost is RepostRemoval for a user's decision, which also ends the earlier reposts that row lacks. k is a key of
-// Reposted or PrivatelyReposted, and row must be read in the same transaction.
-func Unrepost(k store.Key, row crdt.Row) []store.Mutation {
-	return append(repostPostsRemoval(k, row), SwitchOff(k))
-}
-
-func repostPostsRemoval(k store.Key, row crdt.Row) (ms []store.Mutation) {
-	for _, birth := range row.Births {
-		ms = append(ms, RepostPostRemoval(k, string(birth.Value))...)
-	}
-	return ms
-}
-
-// RepostPostRemoval is PostRemoval for the post of a repost, whose row has the key k.
-func RepostPostRemoval(k store.Key, id string) (ms []store.Mutation) {
-	if k.Family == FamilyPrivatelyReposted {
-		ms = append(ms, store.Mutation{Key: NeverPublic(id), Op: store.Put})
-	}
-	return append(ms, PostRemoval(First(k), id)...)
 }
 
 // postRecord is the birth value of a post row.

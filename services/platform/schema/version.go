@@ -37,7 +37,9 @@ const (
 var StoredIndexes = feature(Feature{Name: "indexes that keep long lists and large counts fast", Version: 5})
 
 // TimedRemovals is Kind.Switched. Until it is enabled, a removal ends only what its coordinator has seen.
-var TimedRemovals = feature(Feature{Name: "removals that win over earlier follows, likes and blocks", Version: 7})
+var TimedRemovals = feature(Feature{
+	Name: "removals that win over earlier follows, likes and blocks", Version: 7, Before: written,
+})
 
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
