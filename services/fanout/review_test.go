@@ -11,6 +11,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/fanout"
+	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
@@ -179,6 +180,48 @@ func TestAMentionIsKeptWhileItsPostMayBeOnAnUnreachableNode(t *testing.T) {
 		reachesAll.Store(true)
 		w.waitForReview()
 		w.wantRow("the mention afterwards", mention, false)
+	})
+}
+
+// One node lists a post after another has purged its author, but before that has recorded the departure.
+func TestAMentionThatOutlivesThePurgeOfItsAuthorIsRemovedWithoutWaitingForAnyNode(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		w.start(newLog(w), true, answeredIf(func() bool { return false }))
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		mention := schema.Mentioned(bob.User, w.post(ann, social.NewPost{Text: "@bob"}))
+		w.waitForReview()
+		listed, err := w.rows.Get(t.Context(), mention)
+		w.must(err)
+		w.must(w.users.Delete(t.Context(), ann, ann.User))
+		w.waitForReview()
+		w.write(store.Mutation{Key: schema.Departed(ann.User), Op: store.Remove})
+		w.rewriteConcurrently([]store.Entry{{Key: mention, Row: listed}})
+		time.Sleep(time.Second)
+		w.wantRow("the mention before the departure", mention, true)
+		w.write(store.Mutation{Key: schema.Departed(ann.User), Op: store.Put})
+		w.waitForReview()
+		w.wantRow("the mention afterwards", mention, false)
+	})
+}
+
+func TestOneSlowAnswerDoesNotPutOffTheNextCheckOfARowInDoubt(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		var asked atomic.Int64
+		w.start(newLog(w), true, func(c *fanout.Config) {
+			isLostAtFirst := func(context.Context, store.Slot) bool {
+				if asked.Add(1) > 1 {
+					return true
+				}
+				time.Sleep(3 * time.Second)
+				return false
+			}
+			c.Rules = rules.New(rules.Config{Rows: c.Rows, PartitionOf: c.PartitionOf, OwnersHaveAll: isLostAtFirst})
+		})
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		mention := schema.Mentioned(bob.User, social.NewID(1, time.Now()))
+		w.write(store.Mutation{Key: mention, Op: store.Put, Value: schema.EncodeCause(schema.Cause{At: 1, By: ann.User})})
+		time.Sleep(30 * time.Second)
+		w.wantRow("the mention", mention, false)
 	})
 }
 

@@ -135,8 +135,8 @@ func (d *derivation) canResume(k store.Key) bool {
 }
 
 const (
-	doubtPeriod = 3 * time.Second // between checks of the rows in doubt
-	doubtRest   = 20              // how much longer the pause is than a check of many rows
+	doubtPeriod = 3 * time.Second  // between checks of the rows in doubt
+	doubtRest   = time.Millisecond // the pause for each row, if there are many
 )
 
 // Task returns the task that has the rows in doubt derived again.
@@ -145,7 +145,7 @@ func (s *Set) Task() tasks.Task {
 }
 
 func (s *Set) checkDoubts(ctx context.Context, pass *tasks.Pass) error {
-	began, d := time.Now(), s.derivation(ctx)
+	d, rest := s.derivation(ctx), time.Duration(0)
 	removals, gathered := map[store.Partition][]store.Mutation{}, 0
 	flush := func() (failed error) {
 		for _, ms := range removals {
@@ -156,6 +156,7 @@ func (s *Set) checkDoubts(ctx context.Context, pass *tasks.Pass) error {
 		return failed
 	}
 	err := pass.Each(ctx, schema.FamilyInDoubt, func(e store.Entry) error {
+		rest += doubtRest
 		if k, err := schema.Doubted(e.Key); err == nil && !d.canResume(k) {
 			return nil
 		}
@@ -166,8 +167,8 @@ func (s *Set) checkDoubts(ctx context.Context, pass *tasks.Pass) error {
 		}
 		return flush()
 	})
-	if pause := min(doubtRest*time.Since(began), time.Minute); pause > doubtPeriod {
-		pass.Next(pause)
+	if rest > doubtPeriod {
+		pass.Next(min(rest, time.Minute))
 	}
 	return cmp.Or(err, flush())
 }

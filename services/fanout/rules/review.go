@@ -111,7 +111,11 @@ func (s *Set) mismatched(ctx context.Context, items []store.Key) (mismatched []s
 	mismatched, _, unread = s.compare(ctx, items)
 	mismatched, ms, unsure := s.compare(consistency.Majority(ctx), mismatched)
 	for i, k := range mismatched {
-		if _, ok := postListedBy(k); ok { // no review would restore it, so a majority is not enough
+		if _, ok := postListedBy(k); !ok {
+			continue
+		}
+		// No review would restore it, so a majority is not enough, unless its author's deletion is recorded.
+		if orphaned, _, _ := s.orphans(ctx, []store.Key{k}); len(orphaned) == 0 {
 			ms[i] = doubt(k)
 		}
 	}
