@@ -161,10 +161,7 @@ func TestTheAttemptsOfBothSidesOfASplitBecomeOnePostWithAllThatWasDoneToThem(t *
 		var file struct{ ID, URL string }
 		upload := a.Transfer(http.StatusCreated, 0, a.ada, "POST", "/v1/media", picture)
 		a.Succeeds(json.Unmarshal(upload.Body.Bytes(), &file))
-		heal, body := a.Split(), fmt.Sprintf(`{"text":"once","media":[%q]}`, file.ID)
-		first := a.attempt(0, body)
-		time.Sleep(time.Second)
-		second := a.attempt(1, body)
+		first, second, heal := a.twice(fmt.Sprintf(`{"text":"once","media":[%q]}`, file.ID))
 		for node, id := range []string{first, second} {
 			fan := []*simcluster.Account{a.bob, a.cyd}[node]
 			a.send(http.StatusNoContent, node, fan, "PUT /v1/posts/"+id+"/like", "", "")
@@ -213,6 +210,38 @@ func TestTheAttemptsOfBothSidesOfASplitBecomeOnePostWithAllThatWasDoneToThem(t *
 			}
 			return nil
 		})
+	})
+}
+
+// twice stores an attempt on each side of a split.
+func (a attempts) twice(body string) (first, second string, heal func()) {
+	heal = a.Split()
+	first = a.attempt(0, body)
+	time.Sleep(time.Second)
+	return first, a.attempt(1, body), heal
+}
+
+func TestTheVotesInBothAttemptsOfAPollCount(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		end := time.Now().Add(time.Hour).Format(time.RFC3339)
+		first, second, heal := a.twice(`{"text":"?","poll":{"options":["a","b"],"ends_at":"` + end + `"}}`)
+		a.send(http.StatusNoContent, 0, a.bob, "PUT /v1/posts/"+first+"/vote", "", `{"choices":[1]}`)
+		a.send(http.StatusNoContent, 1, a.cyd, "PUT /v1/posts/"+second+"/vote", "", `{"choices":[0]}`)
+		heal()
+		for i := range a.Nodes {
+			poll := a.read(i, first).Poll
+			a.Equal("2 1 1 [1]", poll.Voters, poll.Options[0].Votes, poll.Options[1].Votes, poll.Choices)
+		}
+	})
+}
+
+func TestRepostsOfBothAttemptsBecomeOneThatBothIDsLeadTo(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		a.AllowOneCopy()
+		first, second, heal := a.twice(`{"text":"once"}`)
+		duplicate, stays := a.repost(0, first, "public"), a.repost(1, second, "public")
+		heal()
+		a.Equal(stays+" "+second, a.read(2, duplicate).ID, a.read(2, stays).RepostOf)
 	})
 }
 

@@ -206,14 +206,87 @@ func TestAReplyToAMergedAttemptIsMovedOnceItsNodeAnswers(t *testing.T) {
 		})
 		w.waitForReview()
 		rows.away.Store(true)
-		former, reverse, _ := schema.Pair(schema.FormerID(kept, attempt))
-		w.write(append(schema.PostRemoval(ann.User, attempt),
-			store.Mutation{Key: former, Op: store.Put}, store.Mutation{Key: reverse, Op: store.Put})...)
+		w.write(slices.Concat(mergedAway(ann, attempt, kept), formerID(attempt, kept))...)
 		w.waitForReview()
 		rows.away.Store(false)
 		w.waitForReview()
 		w.wantRow("the reply under the post that stays", schema.Reply(kept, rows.post), true)
 		w.wantRow("the reply under the attempt", schema.Reply(attempt, rows.post), false)
+	})
+}
+
+// mergedAway returns what a merge writes to the rows of an attempt.
+func mergedAway(author social.Identity, attempt, kept string) []store.Mutation {
+	ms := schema.PostRemoval(author.User, attempt)
+	ms[1].Fields = append(ms[1].Fields, schema.Text(schema.FieldMergedInto, kept))
+	return ms
+}
+
+func formerID(attempt, kept string) []store.Mutation {
+	former, reverse, _ := schema.Pair(schema.FormerID(kept, attempt))
+	return []store.Mutation{{Key: former, Op: store.Put}, {Key: reverse, Op: store.Put}}
+}
+
+// An owner that fetches the attempt gets its rows as they are by now, before it fetches the merge.
+func TestAReplyIsMovedByAnOwnerThatHasOnlyAPartOfTheMerge(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		w.start(newLog(w), true, nil)
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		attempt, kept := w.post(ann, social.NewPost{Text: "hello"}), w.post(ann, social.NewPost{Text: "hello"})
+		reply := w.post(bob, social.NewPost{Text: "hi", ReplyTo: attempt})
+		w.waitForReview()
+		w.write(mergedAway(ann, attempt, kept)...)
+		time.Sleep(time.Second)
+		w.write(formerID(attempt, kept)...)
+		w.waitForReview()
+		w.wantRow("the reply under the post that stays", schema.Reply(kept, reply), true)
+	})
+}
+
+// laggingCoordinator writes as if it lacked a post that other owners have.
+type laggingCoordinator struct {
+	*servicetest.Store
+	lacks atomic.Value // the ID of the post
+}
+
+func (l *laggingCoordinator) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
+	var ms []store.Mutation
+	for _, m := range w.Mutations {
+		isOfPost := m.Key.Family == schema.FamilyPost || m.Key.Family == schema.FamilyAuthorPost
+		switch {
+		case !isOfPost || schema.Last(m.Key) != l.lacks.Load():
+			ms = append(ms, m)
+		case m.If == store.IfExists:
+			return store.Receipt{}, store.ErrNotFound
+		}
+	}
+	if len(ms) == 0 {
+		return store.Receipt{}, nil
+	}
+	return l.Store.Write(ctx, store.Write{Mutations: ms})
+}
+
+func (l *laggingCoordinator) WriteMany(ctx context.Context, ws []store.Write, _ bool, done func(int, error)) {
+	for i, w := range ws {
+		_, err := l.Write(ctx, w)
+		done(i, err)
+	}
+}
+
+func TestAReplyIsMovedOnceItsCoordinatorHasIt(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		rows := &laggingCoordinator{Store: w.rows}
+		w.start(newLog(w), true, func(cfg *fanout.Config) { cfg.Rows = rows })
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		attempt, kept := w.post(ann, social.NewPost{Text: "hello"}), w.post(ann, social.NewPost{Text: "hello"})
+		reply := w.post(bob, social.NewPost{Text: "hi", ReplyTo: attempt})
+		w.waitForReview()
+		rows.lacks.Store(reply)
+		w.write(slices.Concat(mergedAway(ann, attempt, kept), formerID(attempt, kept))...)
+		w.waitForReview()
+		rows.lacks.Store("")
+		w.waitForReview()
+		w.wantRow("the reply under the post that stays", schema.Reply(kept, reply), true)
 	})
 }
 

@@ -44,7 +44,7 @@ func (d *derivation) removeIfLate(ctx context.Context, k store.Key) (row crdt.Ro
 		}
 		e := store.Entry{Key: k, Row: row}
 		if parent.Family == schema.FamilyPost {
-			if to, err := d.mergedInto(consistency.Everyone(d.reads), parent.Sort); err != nil {
+			if to, err := d.mergedInto(parent.Sort); err != nil {
 				return row, false, err
 			} else if to != "" {
 				return row, true, d.move(ctx, to, e)

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -14,8 +15,8 @@ import (
 // removed but moved to the post that stays, whenever they arrive.
 
 // mergedInto returns the post into which an attempt was merged, or "".
-func (d *derivation) mergedInto(reads context.Context, attempt string) (string, error) {
-	found, err := d.rows.Scan(reads, schema.MergedInto(attempt))
+func (d *derivation) mergedInto(attempt string) (string, error) {
+	found, err := d.rows.Scan(consistency.Everyone(d.reads), schema.MergedInto(attempt))
 	if err != nil || len(found) == 0 {
 		return "", err
 	}
@@ -26,24 +27,19 @@ func (d *derivation) mergedInto(reads context.Context, attempt string) (string, 
 func (d *derivation) move(ctx context.Context, to string, rows ...store.Entry) error {
 	var removals []store.Mutation
 	for _, e := range rows {
-		ms, err := d.replacement(e, to)
-		isInDoubt := errors.Is(err, errInDoubt)
-		if isInDoubt {
+		ms, err := d.replacement(ctx, e, to)
+		switch source, reverse, isPaired := schema.Pair(e.Key); {
+		case errors.Is(err, errInDoubt):
 			ms = []store.Mutation{doubt(e.Key)}
-		} else if err != nil {
+		case err != nil:
 			return err
+		case isPaired:
+			removals = append(removals, present(source, false), present(reverse, false))
+		default:
+			removals = append(removals, present(e.Key, false))
 		}
 		if err := d.add(ctx, ms...); err != nil {
 			return err
-		}
-		if isInDoubt {
-			continue
-		}
-		removals = append(removals, present(e.Key, false))
-		if source, reverse, isPaired := schema.Pair(e.Key); isPaired && source == e.Key {
-			removals = append(removals, present(reverse, false))
-		} else if isPaired {
-			removals = append(removals, present(source, false))
 		}
 	}
 	if err := d.flush(ctx); err != nil {
@@ -53,14 +49,14 @@ func (d *derivation) move(ctx context.Context, to string, rows ...store.Entry) e
 }
 
 // replacement returns the mutations that make a row's action one on another post. Its consequences follow as usual.
-func (d *derivation) replacement(e store.Entry, to string) ([]store.Mutation, error) {
+func (d *derivation) replacement(ctx context.Context, e store.Entry, to string) ([]store.Mutation, error) {
 	_, other, _ := schema.Split(e.Key)
 	moved := store.Key{Slot: e.Key.Slot, Family: e.Key.Family, Sort: to + e.Key.Sort[len(to):]}
 	switch kind := schema.KindOf(e.Key.Family); {
 	case e.Key.Family == schema.FamilyReply:
-		return d.referTo(e, to, schema.FieldLateParent, schema.FieldReplyTo)
+		return nil, d.referTo(ctx, other, to, schema.FieldLateParent, schema.FieldReplyTo)
 	case e.Key.Family == schema.FamilyQuote:
-		return d.referTo(e, to, schema.FieldQuote, schema.FieldQuoted)
+		return nil, d.referTo(ctx, other, to, schema.FieldQuote, schema.FieldQuoted)
 	case kind.NamesActor() && e.Key.Family != schema.FamilyRemoteReader: // it follows from the reply or quote
 		return nil, nil
 	case e.Key.Family == schema.FamilyPostMedia: // the merge has handed over the files that the post shows
@@ -69,7 +65,7 @@ func (d *derivation) replacement(e store.Entry, to string) ([]store.Mutation, er
 		}
 		return []store.Mutation{present(schema.File(other), false)}, nil
 	case kind.IsReverse():
-		return d.movedAction(e.Key, moved, to)
+		return d.movedAction(ctx, e.Key, moved)
 	case e.Key.Family == schema.FamilyFormerID: // its reverse row must not be missing for a moment
 		_, reverse, _ := schema.Pair(moved)
 		return []store.Mutation{present(moved, true), present(reverse, true)}, nil
@@ -80,8 +76,7 @@ func (d *derivation) replacement(e store.Entry, to string) ([]store.Mutation, er
 	}
 	ms := []store.Mutation{copyOf(e.Row, moved)}
 	if e.Key.Family == schema.FamilyEdit {
-		text, err := d.lateEdit(e.Row, to)
-		return append(ms, text...), err
+		return ms, d.lateEdit(ctx, e.Row, to)
 	}
 	return ms, nil
 }
@@ -98,70 +93,75 @@ func copyOf(row crdt.Row, k store.Key) store.Mutation {
 	return m
 }
 
-// referTo returns the mutations that make the reply or quote in a row refer to another post, by the given fields of
-// its post row and its author post row.
-func (d *derivation) referTo(e store.Entry, to string, ofPost, ofListed uint8) ([]store.Mutation, error) {
-	id := schema.Other(e.Key)
+// referTo makes a reply or quote refer to another post, by the given fields of its post row and its author post row.
+func (d *derivation) referTo(ctx context.Context, id, to string, ofPost, ofListed uint8) error {
 	post, err := d.getFromAnyNode(schema.Post(id))
 	if err != nil || !post.Exists() || ofPost == schema.FieldQuote && schema.IsSet(post, schema.FieldQuoteRevoked) {
-		return nil, err
+		return err
 	}
 	p, err := schema.DecodePost(id, post)
-	return []store.Mutation{
-		update(schema.Post(id), schema.Text(ofPost, to)), update(schema.AuthorPost(p.Author, id), schema.Text(ofListed, to)),
-	}, err
+	if err != nil {
+		return err
+	}
+	listed := schema.Set(schema.AuthorPost(p.Author, id), schema.Text(ofListed, to))
+	return d.set(ctx, schema.Set(schema.Post(id), schema.Text(ofPost, to)), listed)
 }
 
-func update(k store.Key, fields ...store.FieldValue) store.Mutation {
-	return store.Mutation{Key: k, Op: store.Update, Fields: fields}
+// set makes results of schema.Set. It bypasses add, where an update has no effect if its coordinator lacks the row.
+func (d *derivation) set(ctx context.Context, ms ...store.Mutation) error {
+	_, err := d.rows.Write(ctx, store.Write{Mutations: ms})
+	if errors.Is(err, store.ErrNotFound) {
+		return errInDoubt
+	}
+	return err
 }
 
 // movedAction is replacement for a like, bookmark or repost, given its reverse index rows under the two posts.
-func (d *derivation) movedAction(old, moved store.Key, to string) (ms []store.Mutation, _ error) {
-	oldSource, _, _ := schema.Pair(old)
-	source, _, _ := schema.Pair(moved)
-	action, unread := d.getFromAnyNode(oldSource)
+func (d *derivation) movedAction(ctx context.Context, old, moved store.Key) ([]store.Mutation, error) {
+	source := otherSide(moved)
+	action, unread := d.getFromAnyNode(otherSide(old))
 	there, err := d.getFromAnyOwner(source)
 	if err = cmp.Or(unread, err); err != nil || !action.Exists() {
 		return nil, err
 	}
-	isReplaced := there.Exists() || there.RemovedAt >= action.Time() // or undone since
-	if old.Family == schema.FamilyRepost || old.Family == schema.FamilyPrivateRepost {
-		stays, _ := action.First()
-		if isReplaced {
-			stays, _ = there.First()
-		}
-		for _, b := range action.Births {
-			if id := string(b.Value); id == string(stays.Value) {
-				ms = append(ms, update(schema.Post(id), schema.Text(schema.FieldRepostOf, to)))
-			} else {
-				ms = append(ms, schema.PostRemoval(schema.First(source), id)...)
-			}
-		}
-		action.Births = []crdt.Birth{stays}
+	var ms []store.Mutation
+	if !there.Exists() && there.RemovedAt < action.Time() { // otherwise it was done, or undone since, on that post
+		ms = []store.Mutation{copyOf(action, source)}
 	}
-	if isReplaced {
+	if old.Family != schema.FamilyRepost && old.Family != schema.FamilyPrivateRepost {
 		return ms, nil
 	}
-	return append(ms, copyOf(action, source)), nil
+	stays, isRepeated := there.First()
+	if !isRepeated && ms == nil {
+		return schema.RepostRemoval(otherSide(old), action), nil
+	} else if !isRepeated {
+		stays, _ = action.First()
+		ms[0].Value = stays.Value
+	}
+	id := string(stays.Value)
+	if post, err := d.getFromAnyNode(schema.Post(id)); err != nil || !post.Exists() {
+		return schema.RepostRemoval(otherSide(old), action), err
+	}
+	err = d.set(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldRepostOf, schema.First(moved))))
+	return append(ms, duplicateReposts(source, action, id)...), err
 }
 
-// lateEdit returns the mutation that gives a post the text of an edit row, if that was written after its own. The edit
-// was then made on a node that had not heard of the merge.
-func (d *derivation) lateEdit(edit crdt.Row, to string) ([]store.Mutation, error) {
+// lateEdit gives a post the text of an edit row, if that was written after its own. The edit was then made
+// on a node that had not heard of the merge.
+func (d *derivation) lateEdit(ctx context.Context, edit crdt.Row, to string) error {
 	post, err := d.getFromAnyOwner(schema.Post(to))
 	if err != nil || !post.Exists() {
-		return nil, err
+		return err
 	}
 	p, unread := schema.DecodePost(to, post)
 	revision, err := schema.DecodeEdit(edit)
 	if err = cmp.Or(unread, err); err != nil || p.EditedAt != nil && !revision.At.After(*p.EditedAt) {
-		return nil, err
+		return err
 	}
 	last, _ := edit.Last()
-	m := update(schema.Post(to), store.FieldValue{ID: schema.FieldEdit, Value: last.Value})
+	m := schema.Set(schema.Post(to), store.FieldValue{ID: schema.FieldEdit, Value: last.Value})
 	if mentions, ok := edit.Field(schema.FieldEditMentions); ok {
 		m.Fields = append(m.Fields, store.FieldValue{ID: schema.FieldEditMentions, Value: mentions.Value})
 	}
-	return []store.Mutation{m}, nil
+	return d.set(ctx, m)
 }

@@ -140,7 +140,7 @@ func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.R
 	if err := d.add(ctx, ever.removals(author, id)...); err != nil {
 		return err
 	}
-	return d.removePostChildren(ctx, id, false)
+	return d.removePostChildren(ctx, id, row, false)
 }
 
 func (d *derivation) removeNotificationsAbout(ctx context.Context, author, post string) error {
@@ -150,7 +150,7 @@ func (d *derivation) removeNotificationsAbout(ctx context.Context, author, post 
 // removeTombstone removes the author post row and the edits of a deleted post, which record the
 // deletion. This is the last step.
 func (d *derivation) removeTombstone(ctx context.Context, listed store.Entry) error {
-	if err := d.removePostChildren(ctx, schema.Other(listed.Key), true); err != nil {
+	if err := d.removePostChildren(ctx, schema.Other(listed.Key), listed.Row, true); err != nil {
 		return err
 	}
 	return d.add(ctx, present(listed.Key, false))
@@ -172,9 +172,10 @@ func (d *derivation) removeLeftovers(ctx context.Context, id string) error {
 	return nil
 }
 
-// removePostChildren removes rows under a post: either its source rows, such as edits, or all the
+// removePostChildren removes rows under a post, given its tombstone: either its source rows, such as edits, or all the
 // others. Those of a hidden post stay.
-func (d *derivation) removePostChildren(ctx context.Context, id string, sources bool) error {
+func (d *derivation) removePostChildren(ctx context.Context, id string, listed crdt.Row, sources bool) error {
+	to := schema.TextOf(listed, schema.FieldMergedInto) // other rows of the merge can arrive later
 	if hidden, err := d.get(schema.HiddenPost(id)); err != nil || hidden.Exists() {
 		return err
 	}
@@ -182,7 +183,7 @@ func (d *derivation) removePostChildren(ctx context.Context, id string, sources 
 		if schema.KindOf(family).IsSource() != sources {
 			continue
 		}
-		err := d.pages(family, schema.Post(id), func(page []store.Entry) error { return d.removeUnder(ctx, id, page) })
+		err := d.pages(family, schema.Post(id), func(page []store.Entry) error { return d.removeUnder(ctx, to, page) })
 		if err != nil {
 			return err
 		}
@@ -190,15 +191,9 @@ func (d *derivation) removePostChildren(ctx context.Context, id string, sources 
 	return nil
 }
 
-// removeUnder removes rows under a deleted post, or moves them if it was merged.
-func (d *derivation) removeUnder(ctx context.Context, id string, rows []store.Entry) error {
-	if len(rows) == 0 {
-		return nil
-	}
-	to, err := d.mergedInto(d.reads, id)
-	if err != nil {
-		return err
-	} else if to != "" {
+// removeUnder removes rows under a deleted post, or moves them to the one into which it was merged, if any.
+func (d *derivation) removeUnder(ctx context.Context, to string, rows []store.Entry) error {
+	if to != "" && len(rows) > 0 {
 		return d.move(ctx, to, rows...)
 	}
 	for _, e := range rows {

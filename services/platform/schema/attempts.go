@@ -183,13 +183,16 @@ func (a attempt) mergeInto(kept attempt) []store.Mutation {
 			ms = append(ms, EndMedia(PostMedia(kept.ID, m.ID))...)
 		}
 	}
-	return slices.Concat(ms, []store.Mutation{changes}, a.removal(kept.ID, shows))
+	return slices.Concat(ms, []store.Mutation{changes}, a.removal(kept.ID, shows, Text(FieldMergedInto, kept.ID)))
 }
 
-// removal returns the mutations that delete an attempt, and leave to another the files that this keeps.
-func (a attempt) removal(other string, keeps func(file string) bool) []store.Mutation {
+// removal returns the mutations that delete an attempt, and leave to another the files that this keeps. The
+// author post row gets further fields.
+func (a attempt) removal(other string, keeps func(file string) bool, further ...store.FieldValue) []store.Mutation {
+	gone := Gone(AuthorPost(a.Author, a.ID))
+	gone.Fields = append(gone.Fields, further...)
 	unpin := store.Mutation{Key: Pinned(a.Author, a.ID), Op: store.Remove, OnlySeen: true}
-	ms := append(PostRemoval(a.Author, a.ID), unpin)
+	ms := []store.Mutation{{Key: Post(a.ID), Op: store.Remove}, gone, unpin}
 	if a.Visibility != social.Public {
 		ms = append(ms, store.Mutation{Key: NeverPublic(a.ID), Op: store.Put})
 	}

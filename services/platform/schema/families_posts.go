@@ -69,6 +69,8 @@ var (
 	// The original text has a link that can get a card.
 	FieldHasLink  = field(Field{Number: 58, Name: "has a link"}, FamilyAuthorPost)
 	FieldIsRepost = field(Field{Number: 76, Name: "repost"}, FamilyAuthorPost) // while the community federates
+	// The post into which the attempt that the row is about was merged.
+	FieldMergedInto = field(Field{Number: 133, Name: "merged into", Feature: mergedAttempts}, FamilyAuthorPost)
 
 	FamilyEdit = family(Kind{Number: 27, Name: "edits", Key: Parts{postID("post"), label("edit")},
 		Origin: source, Lifetime: withPost, Handler: leader, Stream: store.Announced,
