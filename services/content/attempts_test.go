@@ -197,7 +197,7 @@ func TestTheAttemptsOfBothSidesOfASplitBecomeOnePostWithAllThatWasDoneToThem(t *
 		a.send(http.StatusOK, 2, a.bob, "POST /api/v1/statuses", "", reply)
 		a.send(http.StatusOK, 2, a.ada, "PATCH /v1/posts/"+first, "", `{"text":"again"}`)
 		a.Counts(2, a.bob, second, social.PostCounts{Likes: 1, Reposts: 3, Replies: 3, Quotes: 1})
-		a.Equal("again", a.read(2, second).Text)
+		a.Reads(2, a.bob, "/v1/posts?ids="+second, "again")
 		a.send(http.StatusOK, 2, a.ada, "DELETE /api/v1/statuses/"+first, "", "")
 		a.Settle()
 		for _, id := range []string{first, second} {
@@ -232,6 +232,36 @@ func TestTheVotesInBothAttemptsOfAPollCount(t *testing.T) {
 			poll := a.read(i, first).Poll
 			a.Equal("2 1 1 [1]", poll.Voters, poll.Options[0].Votes, poll.Options[1].Votes, poll.Choices)
 		}
+	})
+}
+
+func TestWhatIsMovedFromAnAttemptDoesNotNotifyAgain(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		a.AllowOneCopy()
+		heal := a.Split()
+		first := a.attempt(1, `{"text":"once"}`)
+		time.Sleep(time.Second)
+		second := a.attempt(0, `{"text":"once"}`)
+		a.send(http.StatusNoContent, 1, a.bob, "PUT /v1/posts/"+first+"/like", "", "")
+		a.repost(1, first, "public")
+		a.send(http.StatusCreated, 1, a.bob, "POST /v1/posts", "", fmt.Sprintf(`{"text":"re","reply_to":%q}`, first))
+		a.send(http.StatusCreated, 1, a.bob, "POST /v1/posts", "", fmt.Sprintf(`{"text":"look","quote":%q}`, first))
+		a.Settle()
+		before := a.AppSees(1, a.ada, "/api/v1/notifications")
+		a.Equal("4", len(before))
+		a.send(http.StatusNoContent, 1, a.ada, "POST /v1/notifications/read", "", fmt.Sprintf(`{"up_to":%q}`, before[0]))
+		stream := a.Listen(1, a.ada, "notifications", "")
+		defer stream.Stop()
+		heal()
+		for i := range a.Nodes {
+			var unread struct{ Count int }
+			a.Expect(http.StatusOK, i, a.ada, "GET", "/v1/notifications/unread", nil, &unread)
+			a.Equal(fmt.Sprint(before, " 0"), a.AppSees(i, a.ada, "/api/v1/notifications"), unread.Count)
+		}
+		a.Equal("[]", stream.Received())
+		a.send(http.StatusNoContent, 2, a.bob, "DELETE /v1/posts/"+second+"/like", "", "")
+		a.Settle()
+		a.Equal("3", len(a.AppSees(2, a.ada, "/api/v1/notifications")))
 	})
 }
 

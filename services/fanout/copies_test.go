@@ -106,7 +106,7 @@ var notImported = map[store.Family][]uint8{
 		schema.FieldDue, schema.FieldReport, schema.FieldAction, schema.FieldSource, schema.FieldCopy, // of files that are not the account's media
 	},
 	schema.FamilyFollowing: {schema.FieldSince}, // the import follows anew
-	schema.FamilyLiked:     {schema.FieldSince, schema.FieldFederates},
+	schema.FamilyLiked:     {schema.FieldMoved, schema.FieldSince, schema.FieldFederates},
 	schema.FamilyJob: { // the job is new
 		schema.FieldResult, schema.FieldJobErrors, schema.FieldJobErrorCode, schema.FieldJobProgress,
 		schema.FieldJobOrigin, schema.FieldAuthorized,

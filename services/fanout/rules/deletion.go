@@ -247,7 +247,7 @@ func (d *derivation) removeCaseEntry(ctx context.Context, e store.Entry) error {
 	}
 	isOfReport, isPurged := entry.Text != "" || len(entry.Copies) > 0, !slices.ContainsFunc(rows, crdt.Row.Exists)
 	if !isOfReport && (isHiddenByIt || isPurged) {
-		if err := d.removeNotificationsAbout(ctx, author, post); err != nil {
+		if err := d.endNotificationsAbout(ctx, author, post, ""); err != nil {
 			return err
 		}
 	}

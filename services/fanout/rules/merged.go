@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
@@ -126,7 +127,7 @@ func (d *derivation) movedAction(ctx context.Context, old, moved store.Key) ([]s
 	}
 	var ms []store.Mutation
 	if !there.Exists() && there.RemovedAt < action.Time() { // otherwise it was done, or undone since, on that post
-		ms = []store.Mutation{copyOf(action, source)}
+		ms = []store.Mutation{movedSource(action, old, source)}
 	}
 	if old.Family != schema.FamilyRepost && old.Family != schema.FamilyPrivateRepost {
 		return ms, nil
@@ -144,6 +145,18 @@ func (d *derivation) movedAction(ctx context.Context, old, moved store.Key) ([]s
 	}
 	err = d.set(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldRepostOf, schema.First(moved))))
 	return append(ms, duplicateReposts(source, action, id)...), err
+}
+
+// movedSource is copyOf for an action whose reverse index row was old. The copy causes the same notification.
+func movedSource(action crdt.Row, old, source store.Key) store.Mutation {
+	m := copyOf(action, source)
+	if notifies(old) {
+		cause := schema.CauseOf(action)
+		cause.Attempt = cmp.Or(cause.Attempt, schema.First(old))
+		m.Fields = slices.DeleteFunc(m.Fields, func(f store.FieldValue) bool { return f.ID == schema.FieldMoved })
+		m.Fields = append(m.Fields, store.FieldValue{ID: schema.FieldMoved, Value: schema.EncodeCause(cause)})
+	}
+	return m
 }
 
 // lateEdit gives a post the text of an edit row, if that was written after its own. The edit was then made

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -22,12 +21,8 @@ import (
 // as its value.
 func reverse(k store.Key, source crdt.Row) store.Mutation {
 	m := present(k, source.Exists())
-	if first, ok := source.First(); ok {
-		cause := schema.Cause{At: first.Time}
-		if bytes.Equal(first.Value, schema.Quiet) || schema.IsQuiet(source) {
-			cause.At = 0
-		}
-		m.Value = schema.EncodeCause(cause)
+	if source.Exists() {
+		m.Value = schema.EncodeCause(schema.CauseOf(source))
 	}
 	return m
 }
@@ -71,7 +66,10 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 	if err != nil {
 		return err
 	}
+	earlier, _ := schema.DecodeNotification(rows[0]) // zero if there is none
 	switch exists, restored := rows[0].Exists(), cause.At < rows[1].Time(); {
+	case earlier.About() != "" && earlier.About() != stored.About(): // its cause has been moved from an attempt
+		return d.add(ctx, schema.MoveNotification(schema.Notification(user, id), stored.About()))
 	case exists && !d.again: // on a retry, webhook deliveries may still have to be queued
 		return nil
 	case d.isHistory(cause.At.Time()):

@@ -128,7 +128,7 @@ func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.R
 	}
 	hidden, err := d.get(schema.HiddenPost(id))
 	if err == nil && !hidden.Exists() { // otherwise they go with its case
-		err = d.removeNotificationsAbout(ctx, author, id)
+		err = d.endNotificationsAbout(ctx, author, id, schema.TextOf(row, schema.FieldMergedInto))
 	}
 	if err != nil {
 		return err
@@ -143,8 +143,17 @@ func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.R
 	return d.removePostChildren(ctx, id, row, false)
 }
 
-func (d *derivation) removeNotificationsAbout(ctx context.Context, author, post string) error {
-	return d.removeNotifications(ctx, author, func(t schema.StoredNotification) bool { return t.About() == post })
+// endNotificationsAbout removes the notifications about a deleted post, or moves them to the one into which it was
+// merged, if any.
+func (d *derivation) endNotificationsAbout(ctx context.Context, author, post, to string) error {
+	ms, err := d.notificationRemovals(author, func(t schema.StoredNotification) bool { return t.About() == post })
+	if err != nil {
+		return err
+	}
+	for i := 0; i < len(ms) && to != ""; i++ {
+		ms[i] = schema.MoveNotification(ms[i].Key, to)
+	}
+	return d.add(ctx, ms...)
 }
 
 // removeTombstone removes the author post row and the edits of a deleted post, which record the

@@ -33,6 +33,9 @@ func (d *derivation) edited(ctx context.Context, id string, post crdt.Row, repos
 		if err != nil {
 			return err
 		}
+		if reposted.Attempt != "" { // the merge has written the earlier edits again
+			reposted.At = e.Row.Time()
+		}
 		if reposted.At < edit.Time {
 			keys = append(keys, schema.Edited(schema.Other(e.Key), id))
 		}

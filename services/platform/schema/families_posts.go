@@ -70,7 +70,8 @@ var (
 	FieldHasLink  = field(Field{Number: 58, Name: "has a link"}, FamilyAuthorPost)
 	FieldIsRepost = field(Field{Number: 76, Name: "repost"}, FamilyAuthorPost) // while the community federates
 	// The post into which the attempt that the row is about was merged.
-	FieldMergedInto = field(Field{Number: 133, Name: "merged into", Feature: mergedAttempts}, FamilyAuthorPost)
+	FieldMergedInto = field(Field{Number: 133, Name: "merged into", Feature: mergedAttempts},
+		FamilyAuthorPost, FamilyNotification)
 
 	FamilyEdit = family(Kind{Number: 27, Name: "edits", Key: Parts{postID("post"), label("edit")},
 		Origin: source, Lifetime: withPost, Handler: leader, Stream: store.Announced,
@@ -133,6 +134,8 @@ var (
 	// The repost is unlisted. Fan-out needs that to write its post again.
 	FieldUnlistedRepost = field(Field{Number: 135, Name: "unlisted", Feature: TimedRemovals},
 		FamilyReposted, FamilyPrivatelyReposted)
+	// The Cause that a like or repost had before it was moved from an attempt.
+	FieldMoved   = field(Field{Number: 134, Name: "moved", Feature: mergedAttempts}, FamilyLiked, FamilyReposted)
 	FamilyRepost = family(Kind{Number: 23, Name: "reposts", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyReposted), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published, Tie: true,
 		Notifies: []social.NotificationKind{social.NotifyRepost}})

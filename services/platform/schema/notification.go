@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -73,6 +75,21 @@ type Cause struct {
 	At      hlc.Timestamp // of the source row; 0 if nobody is to be notified
 	By      string
 	Answers string
+	Attempt string // from which a like or repost was moved; it is stored in place of Answers
+}
+
+// CauseOf returns the Cause for the reverse index row of a source row that exists.
+func CauseOf(source crdt.Row) Cause {
+	first, _ := source.First()
+	if bytes.Equal(first.Value, Quiet) || IsQuiet(source) {
+		return Cause{}
+	}
+	if value, isMoved := fieldOf(source, first, FieldMoved); isMoved {
+		if earlier, err := decodeCause(value); err == nil {
+			return earlier
+		}
+	}
+	return Cause{At: first.Time}
 }
 
 type causeRecord struct {
@@ -85,7 +102,7 @@ type causeRecord struct {
 
 // EncodeCause returns the value of a reverse index row.
 func EncodeCause(c Cause) []byte {
-	return encode(causeRecord{Version: causeVersion, At: uint64(c.At), By: c.By, Answers: c.Answers})
+	return encode(causeRecord{Version: causeVersion, At: uint64(c.At), By: c.By, Answers: c.Answers + c.Attempt})
 }
 
 // DecodeCause reads a reverse index row. For a row without a value, it returns only the time at
@@ -99,9 +116,16 @@ func DecodeCause(row crdt.Row) (Cause, error) {
 		first, _ := row.First()
 		return Cause{At: first.Time}, nil
 	}
+	return decodeCause(value)
+}
+
+func decodeCause(value []byte) (Cause, error) {
 	var rec causeRecord
 	if err := decode(value, &rec, &rec.Version, causeVersion); err != nil {
 		return Cause{}, fmt.Errorf("cause: %w", err)
+	}
+	if rec.By == "" {
+		return Cause{At: hlc.Timestamp(rec.At), Attempt: rec.Answers}, nil
 	}
 	return Cause{At: hlc.Timestamp(rec.At), By: rec.By, Answers: rec.Answers}, nil
 }
@@ -113,6 +137,7 @@ type StoredNotification struct {
 	Post    string // the post that is shown; empty for follows and friendships
 	Answers string // for a reply or a quote: the user's post that it refers to
 	Record  string // for SubjectRecord: the part of the key of its cause between the user and the actor
+	Attempt string // for SubjectOwnPost: the attempt that it was about before that was merged into Post
 }
 
 type notificationRecord struct {
@@ -133,7 +158,7 @@ func NotificationOf(k store.Key, cause Cause) StoredNotification {
 		case social.SubjectAccount:
 			return StoredNotification{Kind: kind, Actor: second}
 		case social.SubjectOwnPost:
-			return StoredNotification{Kind: kind, Actor: second, Post: first}
+			return StoredNotification{Kind: kind, Actor: second, Post: first, Attempt: cause.Attempt}
 		case social.SubjectActorsPost:
 			return StoredNotification{Kind: kind, Actor: cause.By, Post: second}
 		case social.SubjectResponse:
@@ -149,8 +174,11 @@ func NotificationOf(k store.Key, cause Cause) StoredNotification {
 // so that a notification derived twice is stored once.
 func (t StoredNotification) ID(user string, at hlc.Timestamp) string {
 	n, _ := social.SlotOf(user)
-	return social.DerivedID(n, at.Time(), string(t.Kind), t.Post+t.Record, t.Actor)
+	return social.DerivedID(n, at.Time(), string(t.Kind), t.subject(), t.Actor)
 }
+
+// subject returns what a notification has been about from the start.
+func (t StoredNotification) subject() string { return cmp.Or(t.Attempt, t.Post) + t.Record }
 
 // Cause returns the key of the reverse index row in the user's slot from which the notification
 // is derived. It is zero for an unknown kind.
@@ -182,13 +210,24 @@ func (t StoredNotification) About() string {
 // PutNotification returns the mutation that writes a notification.
 func PutNotification(user, id string, t StoredNotification) store.Mutation {
 	stored, fields := toLegacyKind(t.Kind)
-	t.Kind = stored
+	if t.Kind = stored; t.Attempt != "" {
+		fields = append(fields, Text(FieldMergedInto, t.Post))
+	}
 	return store.Mutation{Key: Notification(user, id), Op: store.Put, Value: EncodeNotification(t), Fields: fields}
+}
+
+// MoveNotification returns the mutation that makes a notification about an attempt one about the post that stays.
+// It keeps its ID, and so whether it has been read.
+func MoveNotification(k store.Key, to string) store.Mutation {
+	return store.Mutation{Key: k, Op: store.Update, Fields: []store.FieldValue{Text(FieldMergedInto, to)}}
 }
 
 // EncodeNotification returns the value of a notification row.
 func EncodeNotification(t StoredNotification) []byte {
-	return encode(notificationRecord{Version: notificationVersion, Kind: social.NotificationInfo(t.Kind).Code, Actor: t.Actor, Post: t.Post + t.Record, Answers: t.Answers})
+	return encode(notificationRecord{
+		Version: notificationVersion, Kind: social.NotificationInfo(t.Kind).Code,
+		Actor: t.Actor, Post: t.subject(), Answers: t.Answers,
+	})
 }
 
 // DecodeNotification reads a notification row. An unknown code is no error: the Kind is then empty, and the
@@ -203,10 +242,14 @@ func DecodeNotification(row crdt.Row) (StoredNotification, error) {
 		return StoredNotification{}, fmt.Errorf("notification: %w", err)
 	}
 	kind := fromLegacyKind(social.NotificationKindOf(rec.Kind), row)
-	if social.NotificationInfo(kind).Subject == social.SubjectRecord {
+	switch subject, to := social.NotificationInfo(kind).Subject, TextOf(row, FieldMergedInto); {
+	case subject == social.SubjectRecord:
 		return StoredNotification{Kind: kind, Actor: rec.Actor, Record: rec.Post}, nil
+	case subject == social.SubjectOwnPost && to != "":
+		return StoredNotification{Kind: kind, Actor: rec.Actor, Post: to, Attempt: rec.Post}, nil
+	default:
+		return StoredNotification{Kind: kind, Actor: rec.Actor, Post: rec.Post, Answers: cmp.Or(to, rec.Answers)}, nil
 	}
-	return StoredNotification{Kind: kind, Actor: rec.Actor, Post: rec.Post, Answers: rec.Answers}, nil
 }
 
 // ReadMark is the set of notifications that were read. A single timestamp is not enough: a
