@@ -265,6 +265,54 @@ func TestWhatIsMovedFromAnAttemptDoesNotNotifyAgain(t *testing.T) {
 	})
 }
 
+func TestAMuteOfEitherAttemptCoversTheThreadsOfBoth(t *testing.T) {
+	for muted := range 2 {
+		t.Run(fmt.Sprint("attempt ", muted), func(t *testing.T) {
+			withAttempts(t, func(a attempts) {
+				first, second, heal := a.twice(`{"text":"once"}`)
+				ids := []string{first, second}
+				a.send(http.StatusNoContent, muted, a.bob, "PUT /v1/posts/"+ids[muted]+"/mute", "", "")
+				for node, id := range []string{first, second} {
+					reply := fmt.Sprintf(`{"text":"re","reply_to":%q}`, id)
+					ids = append(ids, a.send(http.StatusCreated, node, a.cyd, "POST /v1/posts", "", reply))
+				}
+				heal()
+				for _, id := range ids {
+					a.Equal("true", a.read(2, id).Viewer.Muted)
+				}
+				a.send(http.StatusNoContent, 2, a.bob, "DELETE /v1/posts/"+ids[3-muted]+"/mute", "", "")
+				a.Settle()
+				for _, id := range ids {
+					a.Equal("false", a.read(2, id).Viewer.Muted)
+				}
+			})
+		})
+	}
+}
+
+func TestAFilterOfAnAttemptCoversThePostThatStays(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		first, _, heal := a.twice(`{"text":"once"}`)
+		filter := fmt.Sprintf(`{"title":"no","contexts":["account"],"action":"hide","posts":[{"post":%q}]}`, first)
+		a.send(http.StatusCreated, 0, a.bob, "POST /v1/filters", "", filter)
+		heal()
+		a.Reads(2, a.cyd, "/v1/users/@ada/posts", "once")
+		a.Reads(2, a.bob, "/v1/users/@ada/posts")
+	})
+}
+
+func TestAHiddenAttemptOfAReplyStaysHidden(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		parent := a.Publish(0, a.bob, "hello", "", social.Public)
+		first, second, heal := a.twice(fmt.Sprintf(`{"text":"rude","reply_to":%q}`, parent))
+		a.send(http.StatusNoContent, 0, a.bob, "PUT /v1/posts/"+first+"/hidden", "", "")
+		heal()
+		a.Reads(2, a.cyd, "/v1/posts/"+parent+"/thread")
+		a.send(http.StatusNoContent, 2, a.bob, "DELETE /v1/posts/"+second+"/hidden", "", "")
+		a.Reads(2, a.cyd, "/v1/posts/"+parent+"/thread", "rude")
+	})
+}
+
 func TestRepostsOfBothAttemptsBecomeOneThatBothIDsLeadTo(t *testing.T) {
 	withAttempts(t, func(a attempts) {
 		a.AllowOneCopy()

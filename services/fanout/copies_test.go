@@ -98,7 +98,7 @@ var notImported = map[store.Family][]uint8{
 		schema.FieldRepostOf,                                                                                                             // reported as skipped
 		schema.FieldOrigin, schema.FieldMarkup, schema.FieldTotals, schema.FieldFindings, schema.FieldQuoteApproval, schema.FieldAmended, // of other servers
 		schema.FieldPublished, schema.FieldInGroup, schema.FieldMissingParent,
-		schema.FieldFirstWritten, schema.FieldKeyHash, // written by the cluster
+		schema.FieldFirstWritten, schema.FieldKeyHash, schema.FieldFormerIDs, // written by the cluster
 	},
 	schema.FamilyEdit: {schema.FieldEditMentions, schema.FieldPollEnd, schema.FieldFederates, schema.FieldReplacedMarkup, schema.FieldEditTags}, // for fan-out and other servers
 	schema.FamilyFile: {

@@ -1,7 +1,6 @@
 package posts
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -238,12 +237,10 @@ func (s *Service) vetFor(ctx context.Context, author account, p social.Post, fre
 // Inspect returns a post regardless of its audience. It is for moderators.
 func (s *Service) Inspect(ctx context.Context, id string) (social.Post, error) {
 	return consistency.Confirm(ctx, func(ctx context.Context) (social.Post, error) {
-		return orMerged(ctx, s, id, func(id string) (social.Post, error) {
-			views, err := s.load(ctx, []string{id})
-			if err != nil || views[0] == nil {
-				return social.Post{}, cmp.Or(err, noPost(id))
-			}
-			return views[0].post, nil
-		})
+		v, err := s.stored(ctx, id)
+		if err != nil {
+			return social.Post{}, err
+		}
+		return v.post, nil
 	})
 }

@@ -30,8 +30,12 @@ func (s *Service) detachments(ctx context.Context, first, parent string, replies
 		var keys []store.Key
 		var places []int
 		for i, v := range replies {
-			if v != nil && v.post.Author != host && v.post.Author != first {
-				authors, keys, places = append(authors, v.post.Author), append(keys, schema.HiddenReply(host, v.post.ID)), append(places, i)
+			if v == nil || v.post.Author == host || v.post.Author == first {
+				continue
+			}
+			for _, id := range v.ids() {
+				authors, places = append(authors, v.post.Author), append(places, i)
+				keys = append(keys, schema.HiddenReply(host, id))
 			}
 		}
 		if host == "" || len(places) == 0 || s.relations == nil {
@@ -148,5 +152,9 @@ func (s *Service) UnhideReply(ctx context.Context, who social.Identity, id strin
 	if err != nil {
 		return err
 	}
-	return s.mark(ctx, store.Mutation{Key: schema.HiddenReply(who.User, reply.ID), Op: store.Remove})
+	v, err := s.stored(ctx, reply.ID)
+	if err != nil {
+		return err
+	}
+	return s.unmarkAll(ctx, who, v.ids(), schema.HiddenReply)
 }

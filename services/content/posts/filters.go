@@ -18,6 +18,7 @@ import (
 type viewerFilters struct {
 	filters []compiledFilter
 	threads map[string]time.Time // when each was muted
+	bySlot  map[uint16][]string  // the same threads
 }
 
 // compiledFilter is a filter that is prepared for matching.
@@ -56,7 +57,7 @@ func (s *Service) filtersFor(ctx context.Context, viewer social.Identity, self a
 }
 
 func (s *Service) readFilters(ctx context.Context, user string) (viewerFilters, error) {
-	found := viewerFilters{threads: map[string]time.Time{}}
+	found := viewerFilters{threads: map[string]time.Time{}, bySlot: map[uint16][]string{}}
 	stored, err := lookup.Filters(ctx, s.rows, user)
 	if err != nil {
 		return found, err
@@ -74,7 +75,9 @@ func (s *Service) readFilters(ctx context.Context, user string) (viewerFilters, 
 	}
 	for _, e := range muted {
 		first, _ := e.Row.First()
-		found.threads[schema.Other(e.Key)] = first.Time.Time()
+		thread := schema.Other(e.Key)
+		slot, _ := social.SlotOf(thread)
+		found.threads[thread], found.bySlot[slot] = first.Time.Time(), append(found.bySlot[slot], thread)
 	}
 	return found, nil
 }
@@ -110,7 +113,7 @@ func matches(filters []compiledFilter, viewer social.Identity, post, quoted *vie
 	content := text.NewSearchable(texts...)
 	for _, f := range filters {
 		m := social.FilterMatch{Filter: f.FilterRule, Keywords: f.keywords.In(content)}
-		if slices.ContainsFunc(f.Posts, func(p social.FilteredPost) bool { return p.Post == post.post.ID }) {
+		if slices.ContainsFunc(f.Posts, func(p social.FilteredPost) bool { return post.hasID(p.Post) }) {
 			m.Posts = []string{post.post.ID}
 		}
 		if len(m.Keywords)+len(m.Posts) > 0 {

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -57,10 +58,17 @@ func (s *Service) unmark(ctx context.Context, who social.Identity, id string, ke
 	if err != nil {
 		return err
 	}
-	if err := s.mark(ctx, store.Mutation{Key: key(who.User, id), Op: store.Remove}); err != nil {
-		return err
+	return cmp.Or(s.unmarkAll(ctx, who, []string{id}, key), unseen)
+}
+
+func (s *Service) unmarkAll(
+	ctx context.Context, who social.Identity, ids []string, key func(user, post string) store.Key,
+) error {
+	ms := make([]store.Mutation, len(ids))
+	for i, id := range ids {
+		ms[i] = store.Mutation{Key: key(who.User, id), Op: store.Remove}
 	}
-	return unseen
+	return s.mark(ctx, ms...)
 }
 
 func (s *Service) mark(ctx context.Context, ms ...store.Mutation) error {

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -46,6 +47,17 @@ func orMerged[T any](ctx context.Context, s *Service, id string, read func(id st
 		}
 	}
 	return none, noPost(id)
+}
+
+// stored returns the post that an ID leads to, whoever may see it.
+func (s *Service) stored(ctx context.Context, id string) (*view, error) {
+	return orMerged(ctx, s, id, func(id string) (*view, error) {
+		views, err := s.load(ctx, []string{id})
+		if err != nil || views[0] == nil {
+			return nil, cmp.Or(err, noPost(id))
+		}
+		return views[0], nil
+	})
 }
 
 // addMerged fills the places in seen whose IDs were merged into a post that it lacks.

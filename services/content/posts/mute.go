@@ -45,7 +45,15 @@ func (s *Service) UnmuteThread(ctx context.Context, who social.Identity, id stri
 	if err != nil {
 		return err
 	}
-	return s.mark(ctx, store.Mutation{Key: key, Op: store.Remove})
+	sc, err := s.filtersOf(ctx, who)
+	if err != nil {
+		return err
+	}
+	ids, err := s.threadIDs(ctx, sc, schema.Other(key))
+	if err != nil {
+		return err
+	}
+	return s.unmarkAll(ctx, who, ids, schema.MutedThread)
 }
 
 // threadKey returns the key under which who mutes the thread of a post that who may see.
@@ -85,9 +93,33 @@ func (s *Service) mutedSince(ctx context.Context, sc viewerFilters, posts []*vie
 	}
 	threads, err := optional(s.threads(ctx, posts))
 	for i, thread := range threads {
-		since[i] = sc.threads[thread]
+		ids, err := s.threadIDs(ctx, sc, thread)
+		if err != nil {
+			return since, err
+		}
+		for _, id := range ids {
+			if at, isMuted := sc.threads[id]; isMuted && (since[i].IsZero() || at.Before(since[i])) {
+				since[i] = at
+			}
+		}
 	}
 	return since, err
+}
+
+// threadIDs returns the IDs under which the viewer may have muted a thread. A reply and a mute can name different
+// attempts of its first post. That post is read only if a mute is close enough in time to be of another attempt.
+func (s *Service) threadIDs(ctx context.Context, sc viewerFilters, thread string) ([]string, error) {
+	slot, _ := social.SlotOf(thread)
+	if !slices.ContainsFunc(sc.bySlot[slot], func(muted string) bool { return schema.MayBeAttempts(muted, thread) }) {
+		return []string{thread}, nil
+	}
+	first, err := s.stored(ctx, thread)
+	if social.KindOf(err) == social.NotFound {
+		return []string{thread}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return first.ids(), nil
 }
 
 // threads returns the id of the root of each post's thread, or "" for nil. A reply records its

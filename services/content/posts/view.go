@@ -3,6 +3,7 @@ package posts
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"grapevine/services/platform/schema"
@@ -15,12 +16,18 @@ type view struct {
 	post   social.Post
 	slot   store.Slot
 	thread string             // of a reply, if its row records it
+	former []string           // the IDs of its other attempts
 	totals *schema.PostTotals // of a remote post, if its server has reported any
 	// The forms in which the post was last shown, on its own and inside a quote. Most viewers see the same.
 	last, lastQuoted atomic.Pointer[shownPost]
 }
 
 func (v *view) isReply() bool { return v.post.ReplyTo != "" || v.post.MissingParent }
+
+// ids returns the IDs by which the post may be known.
+func (v *view) ids() []string { return append([]string{v.post.ID}, v.former...) }
+
+func (v *view) hasID(id string) bool { return id == v.post.ID || slices.Contains(v.former, id) }
 
 // Estimated memory of a view with its last form, besides its texts, in bytes.
 const (
@@ -76,6 +83,7 @@ func (s *Service) readViews(ctx context.Context, ids []string) ([]*view, error) 
 			return nil, err
 		}
 		views[places[i]] = &view{post: p, slot: keys[i].Slot, thread: schema.TextOf(row, schema.FieldThread)}
+		views[places[i]].former = schema.FormerIDs(row)
 		if p.Origin != nil && schema.IsSet(row, schema.FieldTotals) {
 			views[places[i]].totals = new(schema.TotalsOf[schema.PostTotals](row))
 		}

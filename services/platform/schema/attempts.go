@@ -3,6 +3,7 @@ package schema
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"grapevine/crdt"
@@ -43,6 +44,10 @@ func DeletedAttempt(p social.Post) []store.Mutation {
 // FormerID is the key that records that an attempt was merged into a post.
 func FormerID(post, attempt string) store.Key { return pair(FamilyFormerID, post, attempt) }
 
+// FormerIDs returns the IDs of a post's other attempts. Mutes, filters and hidden replies that name one are not moved,
+// since nothing lists them under the post.
+func FormerIDs(post crdt.Row) []string { return strings.Fields(TextOf(post, FieldFormerIDs)) }
+
 // MergedInto selects the row whose second half is the post into which an attempt was merged, if it was.
 func MergedInto(attempt string) store.Range { return Of(FamilyMergedInto, attempt, "", true, 1) }
 
@@ -60,7 +65,7 @@ func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.
 	if key.Key.Family != FamilyIdempotency || len(key.Row.Births) < 2 || fault.KeepAttempts.IsOn() {
 		return nil
 	}
-	for _, ids := range requestsIn(key) {
+	for _, ids := range slices.DeleteFunc(requestsIn(key), func(ids []string) bool { return len(ids) == 1 }) {
 		if ms := v.settle(key, ids, get); len(ms) > 0 {
 			return ms
 		}
@@ -72,22 +77,24 @@ func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.
 func (v ClusterVersion) settle(key store.Entry, ids []string, get func(store.Key) crdt.Row) []store.Mutation {
 	author := First(key.Key)
 	stays, isDeleted := keptAttempt(key.Row, ids)
-	for _, id := range ids {
-		if id == stays {
-			continue
-		}
+	others := slices.DeleteFunc(ids, func(id string) bool { return id == stays })
+	kept, missing := attemptOf(stays, get)
+	merges := missing == nil && v.Enables(mergedAttempts)
+	for _, id := range others {
 		if message := get(Published(author, id)); message.Exists() && !IsGone(message) {
 			return []store.Mutation{Gone(Published(author, id))}
 		}
-		other, unread := attemptOf(id, get)
-		kept, missing := attemptOf(stays, get)
-		switch {
+		switch other, unread := attemptOf(id, get); {
 		case unread != nil:
-		case missing == nil && v.Enables(mergedAttempts):
+		case merges:
 			return other.mergeInto(kept)
 		case missing != nil && isDeleted: // otherwise it is still on its way
 			return other.removal(stays, func(file string) bool { return get(PostMedia(stays, file)).Exists() })
 		}
+	}
+	former := FormerIDs(kept.row)
+	if all := slices.Compact(slices.Sorted(slices.Values(append(others, former...)))); merges && len(all) > len(former) {
+		return []store.Mutation{Set(Post(stays), Text(FieldFormerIDs, strings.Join(all, " ")))}
 	}
 	return nil
 }

@@ -53,6 +53,8 @@ var (
 	FieldData = field(Field{Number: 130, Name: "data"}, FamilyPost, FamilyUser)
 	// The social.Post.KeyHash.
 	FieldKeyHash = field(Field{Number: 131, Name: "idempotency key", Feature: mergedAttempts}, FamilyPost)
+	// See FormerIDs.
+	FieldFormerIDs = field(Field{Number: 132, Name: "former IDs", Feature: mergedAttempts}, FamilyPost)
 
 	// Its fields list what is derived from the post, because the row outlives the post.
 	FamilyAuthorPost = family(Kind{Number: 7, Name: "posts of the author", Key: Parts{userID("user"), postID("post")},
