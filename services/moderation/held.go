@@ -38,7 +38,7 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 			return social.Job{}, err
 		}
 		job := social.NewJob{Queue: social.HeldQueue, RunAt: s.Now().Add(heldFor), Once: n.Key}
-		job.Payload = schema.Document(schema.HeldPost(who.User, n))
+		job.Payload = schema.Document(schema.PendingPost(n))
 		return s.Jobs.Order(tx, who, job, n.Media)
 	})
 	if err != nil {
@@ -49,11 +49,17 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 		p.Media = append(p.Media, social.Media{ID: id})
 	}
 	r := social.Report{ID: job.ID, Kind: social.ReportHeld, Job: job.ID, Reason: heldReason}
+	var attempt []store.Mutation
+	if n.Key != "" { // all attempts have one job, whose ID has no time to sort the report by
+		slot, _ := social.SlotOf(u.ID)
+		r.ID = social.DerivedID(slot, job.CreatedAt, job.ID)
+		attempt = append(attempt, schema.HeldAttempt(u.ID, r))
+	}
 	if _, err := s.Posts.Check(ctx, who, n, s.Now()); errors.Is(err, social.ErrReview) { // unless the rules have just changed
 		r.Summary = policy.WhyHeld(err)
 	}
 	attachPost(&r, p)
-	if _, err = s.file(ctx, u, r, nil); errors.Is(err, store.ErrExists) {
+	if _, err = s.file(ctx, u, r, nil, attempt...); errors.Is(err, store.ErrExists) {
 		err = nil // the request was repeated
 	}
 	return job, err

@@ -131,8 +131,7 @@ func (s *Service) add(ctx context.Context, b batch) ([]social.Job, error) {
 func (s *Service) insert(ctx context.Context, b batch, remember txn.Remember) ([]social.Job, error) {
 	user, queue := b.who.User, b.jobs[0].Queue
 	existing := make([]social.Job, len(b.jobs))
-	// The report on a held post reads the time of the job from its id.
-	derived := b.once.Key != "" && queue != social.HeldQueue
+	derived := b.once.Key != ""
 	for range addTries {
 		began, now := time.Now(), s.cfg.Now()
 		var lead time.Duration

@@ -41,6 +41,15 @@ func DeletedAttempt(p social.Post) []store.Mutation {
 	return []store.Mutation{deletion}
 }
 
+// HeldAttempt returns the mutation that makes the report on a user's held post meet the others for its job.
+func HeldAttempt(user string, r social.Report) store.Mutation {
+	attempt := AddBirth(heldAttempts(user, r.Job), []byte(r.ID))
+	attempt.Fields = []store.FieldValue{Flag(FieldOfPost, true)}
+	return attempt
+}
+
+func heldAttempts(user, job string) store.Key { return Idempotency(user, "report\x00"+job) }
+
 // FormerID is the key that records that an attempt was merged into a post.
 func FormerID(post, attempt string) store.Key { return pair(FamilyFormerID, post, attempt) }
 
@@ -51,21 +60,20 @@ func FormerIDs(post crdt.Row) []string { return strings.Fields(TextOf(post, Fiel
 // MergedInto selects the row whose second half is the post into which an attempt was merged, if it was.
 func MergedInto(attempt string) store.Range { return Of(FamilyMergedInto, attempt, "", true, 1) }
 
-// Reconcile is the replica.Config.Reconcile that leaves one attempt of a post or of a message in a channel. It
-// returns the mutations that end one of the others.
+// Reconcile is the replica.Config.Reconcile that leaves one attempt of a post, of a message in a channel, or of the
+// report on a held post. It returns the mutations that end one of the others.
 func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.Row) []store.Mutation {
 	key := changed
-	if changed.Key.Family == FamilyPost && IsSet(changed.Row, FieldKeyHash) { // it can arrive after the row of its key
-		var rec postRecord
-		if value, err := birthValue(changed.Row); err == nil && decode(value, &rec, &rec.Version, postVersion) == nil {
-			key.Key = pair(FamilyIdempotency, rec.Author, TextOf(changed.Row, FieldKeyHash))
-			key.Row = get(key.Key)
-		}
+	if k, isAttempt := keyOfAttempt(changed); isAttempt { // it can arrive or change after the row of its key
+		key = store.Entry{Key: k, Row: get(k)}
 	}
 	if key.Key.Family != FamilyIdempotency || len(key.Row.Births) < 2 || fault.KeepAttempts.IsOn() {
 		return nil
 	}
 	for _, ids := range slices.DeleteFunc(requestsIn(key), func(ids []string) bool { return len(ids) == 1 }) {
+		if ms := duplicateReports(ids, get); len(ms) > 0 {
+			return ms
+		}
 		if ms := v.settle(key, ids, get); len(ms) > 0 {
 			return ms
 		}
@@ -73,7 +81,38 @@ func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.
 	return nil
 }
 
-// settle is Reconcile for the attempts of one request.
+// keyOfAttempt returns the row that lists the attempts of a post or of the report on a held one.
+func keyOfAttempt(e store.Entry) (store.Key, bool) {
+	switch {
+	case e.Key.Family == FamilyPost && IsSet(e.Row, FieldKeyHash):
+		var rec postRecord
+		if value, err := birthValue(e.Row); err == nil && decode(value, &rec, &rec.Version, postVersion) == nil {
+			return pair(FamilyIdempotency, rec.Author, TextOf(e.Row, FieldKeyHash)), true
+		}
+	case e.Key.Family == FamilyReport:
+		if r, err := DecodeReport(e.Row); err == nil && r.Job != "" {
+			return heldAttempts(r.User, r.Job), true
+		}
+	}
+	return store.Key{}, false
+}
+
+// duplicateReports returns the removals of the open reports with these IDs, except the latest if none is resolved.
+func duplicateReports(ids []string, get func(store.Key) crdt.Row) (ms []store.Mutation) {
+	isResolved := false
+	for _, id := range ids {
+		isResolved = isResolved || get(Report(social.ReportResolved, id)).Exists()
+		if open := Report(social.ReportOpen, id); get(open).Exists() {
+			ms = append(ms, store.Mutation{Key: open, Op: store.Remove})
+		}
+	}
+	if isResolved || len(ms) == 0 {
+		return ms
+	}
+	return ms[:len(ms)-1]
+}
+
+// settle is Reconcile for the attempts of one post or message.
 func (v ClusterVersion) settle(key store.Entry, ids []string, get func(store.Key) crdt.Row) []store.Mutation {
 	author := First(key.Key)
 	stays, isDeleted := keptAttempt(key.Row, ids)

@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -16,8 +15,6 @@ type pendingPost struct {
 	Names map[string]string `json:"names,omitempty"`
 
 	PollDuration time.Duration `json:"poll_duration,omitempty"`
-	// KeyHash is set for a held post, which has a job for each attempt.
-	KeyHash string `json:"key_hash,omitempty"`
 }
 
 // PendingPost returns the payload of a job that keeps a scheduled or held post, to be encoded as JSON.
@@ -29,13 +26,6 @@ func PendingPost(n social.NewPost) any {
 	return p
 }
 
-// HeldPost is PendingPost for a held post of a user.
-func HeldPost(user string, n social.NewPost) any {
-	p := PendingPost(n).(pendingPost)
-	p.KeyHash = KeyHash(user, n.Key)
-	return p
-}
-
 // DecodePendingPost reads the payload of such a job. The post has a key that no client can send, so that it is
 // published once.
 func DecodePendingPost(jobID string, payload []byte) (social.NewPost, error) {
@@ -43,7 +33,7 @@ func DecodePendingPost(jobID string, payload []byte) (social.NewPost, error) {
 	if err := json.Unmarshal(payload, &p); err != nil {
 		return social.NewPost{}, fmt.Errorf("job %s: %w", jobID, err)
 	}
-	p.NewPost.Host, p.NewPost.Names, p.Key = p.Host, p.Names, "\x00"+cmp.Or(p.KeyHash, jobID)
+	p.NewPost.Host, p.NewPost.Names, p.Key = p.Host, p.Names, "\x00"+jobID
 	if p.Poll != nil {
 		p.Poll.Duration = p.PollDuration
 	}

@@ -20,17 +20,3 @@ func TestPendingPostKeepsItsHostAndMentions(t *testing.T) {
 		t.Errorf("decoded as %+v, %v; want %+v", got, err, n)
 	}
 }
-
-func TestTheHeldAttemptsOfOneRequestArePublishedUnderOneKey(t *testing.T) {
-	t.Parallel()
-	keyOf := func(job, key string) string {
-		n, err := schema.DecodePendingPost(job, schema.Document(schema.HeldPost("user", social.NewPost{Key: key})))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return n.Key
-	}
-	if keyOf("a", "k") != keyOf("b", "k") || keyOf("a", "k") == keyOf("b", "l") || keyOf("a", "") == keyOf("b", "") {
-		t.Error("the keys of jobs are not equal exactly if those of their requests are")
-	}
-}
