@@ -3,6 +3,7 @@ package federation_test
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,5 +42,31 @@ func TestTheURIOfAMergedAttemptKeepsWorking(t *testing.T) {
 		m.deliver(zoe, repost, 1)
 		m.idle()
 		m.Counts(1, nil, kept, social.PostCounts{Reposts: 1})
+	})
+}
+
+func TestADuplicateRepostIsUndoneOnOtherServers(t *testing.T) {
+	t.Parallel()
+	layout{Nodes: 3, Copies: 3}.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
+		post := m.Publish(0, ada, "hello", "", social.Public)
+		m.idle()
+		m.followedBy(ada, zoe)
+		m.idle()
+		before := len(zoe.Inbox())
+		m.Net.Cut(m.Nodes[0].Name, m.Nodes[1].Name)
+		m.Net.Cut(m.Nodes[0].Name, m.Nodes[2].Name)
+		for node := range 2 {
+			time.Sleep(10 * time.Second)
+			m.Transfer(http.StatusNoContent, node, ada, "PUT", "/v1/posts/"+post+"/repost?durability=1", nil)
+		}
+		m.Settle()
+		m.Net.Heal()
+		m.Converge()
+		m.idle()
+		if sent := typesSince(zoe, before); !slices.Contains(sent, "Undo Announce") {
+			t.Errorf("zoe got %q", sent)
+		}
 	})
 }

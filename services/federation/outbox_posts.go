@@ -18,7 +18,7 @@ import (
 func (c outbox) sendPost(ctx context.Context, j job) error {
 	p, err := c.posts.Inspect(ctx, j.Subject)
 	switch {
-	case isRefusal(err) && j.Kind == schema.SendPost:
+	case (isRefusal(err) || err == nil && p.ID != j.Subject) && j.Kind == schema.SendPost: // deleted, or a duplicate
 		return c.undo(ctx, j) // if it was a repost
 	case err != nil || p.LocalOnly || p.ImportedAt != nil && j.Kind == schema.SendPost:
 		return err
