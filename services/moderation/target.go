@@ -22,9 +22,10 @@ type target struct {
 	isDeparted bool
 	formerName string
 
-	post    string
-	item    social.Item
-	content content // of either, unless it is deleted
+	post        string
+	postAsNamed string // differs if that is an attempt that was merged into post
+	item        social.Item
+	content     content // of either, unless it is deleted
 	// onlyFile limits a purge to one of its files.
 	onlyFile string
 
@@ -144,8 +145,9 @@ func (s *Service) findContent(ctx context.Context, who social.Identity, m *targe
 		if *c.Post, err = s.Posts.Inspect(ctx, n.Post); c.Post.RepostOf != "" {
 			return "", social.InvalidField("post", "is a repost; use the original post, %s", c.Post.RepostOf)
 		}
+		m.post, m.postAsNamed = cmp.Or(c.Post.ID, n.Post), n.Post
 		if message, ok := s.messageInstead(ctx, n.Post, err); ok {
-			m.post, m.item, c, err = "", social.Item{Message: n.Post}, message, nil
+			m.post, m.postAsNamed, m.item, c, err = "", "", social.Item{Message: n.Post}, message, nil
 		}
 	}
 	if social.KindOf(err) != social.NotFound || n.Action == social.ActMarkSensitive || n.Action == social.ActRestore {
@@ -204,7 +206,7 @@ func (s *Service) messageInstead(ctx context.Context, id string, err error) (con
 func (m target) namesContent() bool { return m.post != "" || m.item != social.Item{} }
 
 func (m target) isAbout(post string, item social.Item) bool {
-	return m.namesContent() && post == m.post && item == m.item
+	return m.namesContent() && (post == m.post || post == m.postAsNamed) && item == m.item
 }
 
 // isNamedByReport reports whether the target is what its report is about, so that the moderator has seen that report's

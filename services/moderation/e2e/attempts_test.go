@@ -65,3 +65,20 @@ func TestRejectingAHeldAttemptRejectsBoth(t *testing.T) {
 		w.Equal("0 0", len(waitingReports(w, 0)), len(heldPosts(w, 2)))
 	})
 }
+
+func TestAPostThatIsRemovedForAReportOnItsAttemptComesBackOnAppeal(t *testing.T) {
+	simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
+		w.AllowOneCopy()
+		ctx, heal := w.T.Context(), w.Split()
+		first := testenv.Must(w.As("ada", 0).Post(ctx, client.NewPost{Text: "rude", Key: "k"}))
+		w.Succeeds(w.As("bob", 0).Report(ctx, social.NewReport{Post: first.ID, Reason: "other"}))
+		time.Sleep(time.Second)
+		w.Succeeds(w.As("ada", 1).Post(ctx, client.NewPost{Text: "rude", Key: "k"}))
+		heal()
+		removal := w.Moderate(2, social.NewAction{Action: social.ActRemove, Report: waitingReports(w, 2)[0].ID})
+		w.Reads(2, nil, "/v1/users/@ada/posts")
+		w.Succeeds(w.As("ada", 2).Appeal(ctx, client.Appeal{Action: removal.ID, Text: "sorry"}))
+		w.Moderate(2, social.NewAction{Action: social.ActRestore, Report: waitingReports(w, 2)[0].ID})
+		w.Reads(2, nil, "/v1/users/@ada/posts", "rude")
+	})
+}
