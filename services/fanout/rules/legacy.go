@@ -8,10 +8,11 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
-// This file resolves the undecided posts of releases up to 0.7.0, which accepted a post while its author's defaults
-// were unreachable.
+// This file has the rules for what only releases up to 0.7.0 write: posts that were accepted while their author's
+// defaults were unreachable, and ended relations.
 
 // decide gives an undecided post its author's default visibility, or widest if that is narrower. The
 // author post row changes with it, so the post's consequences are derived next.
@@ -55,4 +56,33 @@ func (d *derivation) decideLocalOnly(ctx context.Context, author, id string) err
 		return errPostponed
 	}
 	return d.add(ctx, schema.DecideLocalOnly(author, id, !account.Exists() || schema.PostingDefaults(account).LocalOnly)...)
+}
+
+// ended applies a row of schema.FamilyEnded. It removes the other account's friendship or follow as far as that is
+// older, and then the row.
+func (d *derivation) ended(ctx context.Context, action store.Key, row crdt.Row) error {
+	if !row.Exists() {
+		return nil
+	}
+	sources, err := schema.EndedSources(store.Entry{Key: action, Row: row})
+	if err != nil {
+		return err
+	}
+	for _, k := range sources {
+		source, err := d.getFromMajority(k)
+		if err != nil {
+			return err
+		}
+		// A later birth must not save an earlier one, which may have been approved.
+		older := slices.DeleteFunc(slices.Clone(source.Births), func(b crdt.Birth) bool { return b.Time >= row.Time() })
+		if len(older) > 0 {
+			if err := d.add(ctx, store.Mutation{Key: k, Op: store.Remove, Ends: dots(older)}); err != nil {
+				return err
+			}
+		}
+	}
+	if err := d.flush(ctx); err != nil {
+		return err
+	}
+	return d.add(ctx, present(action, false))
 }
