@@ -35,8 +35,8 @@ func (sc viewerFilters) size() int {
 	return 200 * entries
 }
 
-// filtersOf returns a viewer's filters and muted threads, or none if they cannot be read. The
-// viewer's account records whether there are any, so most viewers need no extra read.
+// filtersOf returns a viewer's filters and muted threads. The viewer's account records whether there are any, so
+// most viewers need no extra read.
 func (s *Service) filtersOf(ctx context.Context, viewer social.Identity) (viewerFilters, error) {
 	if viewer.Anonymous() {
 		return viewerFilters{}, nil

@@ -63,10 +63,9 @@ func (s *Service) resolveMention(ctx context.Context, pending store.Entry) error
 			p.Mentions = union(p.Mentions, []string{user})
 			err = s.vet(ctx, p, false)
 		}
-		if user == "" || err == nil && p.ID != id { // the post that it was merged into has its own
-			return s.mark(tx, done)
-		}
-		if slices.Contains([]social.Kind{social.NotFound, social.Forbidden, social.Invalid}, social.KindOf(err)) {
+		isRefused := slices.Contains([]social.Kind{social.NotFound, social.Forbidden, social.Invalid}, social.KindOf(err))
+		isMerged := err == nil && p.ID != id // that post has its own pending mentions
+		if user == "" || isRefused || isMerged {
 			return s.mark(tx, done)
 		}
 		if err != nil {
