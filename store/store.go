@@ -276,7 +276,7 @@ var (
 	ErrNotFound    = errors.New("store: no such row")
 	ErrExists      = errors.New("store: row exists")
 	ErrTooLarge    = errors.New("store: write too large")
-	ErrUnavailable = errors.New("store: no owner of the data can be reached")
+	ErrUnavailable = errors.New("store: too few owners of the data can be reached")
 	ErrAlone       = fmt.Errorf("%w: a write needs two storage nodes, and this node reaches fewer", ErrUnavailable)
 	ErrOverloaded  = errors.New("store: too many writes are waiting")
 	ErrConflict    = errors.New("store: other writes have changed the rows that the transaction read")

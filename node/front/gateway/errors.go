@@ -85,7 +85,11 @@ var causes = []struct {
 		"this node reaches no second storage node, and refuses writes that would be on only one disk; " +
 			"try again later or try another node",
 	},
-	{store.ErrUnavailable, Unavailable, true, "no owner of the data can be reached; try again later or try another node"},
+	{
+		store.ErrUnavailable, Unavailable, true,
+		"too few owners of the data can be reached to serve it, or to confirm that it does not exist; " +
+			"try again later or try another node",
+	},
 	{store.ErrNotFound, NotFound, false, "not found"},
 	{store.ErrExists, Conflict, false, "it already exists"},
 	{store.ErrPurged, Forbidden, false, "this community does not allow the file"},
