@@ -8,7 +8,6 @@ import (
 	"grapevine/p2p/bulk"
 	"grapevine/p2p/cluster"
 	"grapevine/store/blocks"
-	"grapevine/store/replica"
 )
 
 // confineNetwork replaces the network in n.deps with one that reaches only the nodes of this node's cluster.
@@ -26,10 +25,10 @@ func (n *Node) confineNetwork() {
 	n.deps.Transport, n.deps.Broadcaster, n.deps.Members = n.network.Transport(), n.network.Broadcaster(), n.network.Members()
 }
 
-// paceTransfers makes large transfers yield to other messages. It follows startTracing, which hides the protocol of
+// paceTransfers makes blocks and backups yield to other messages. It follows startTracing, which hides the protocol of
 // a traced call from the transport below.
 func (n *Node) paceTransfers() {
-	protocols := slices.Concat(blocks.BulkProtocols(), replica.BulkProtocols(), operator.BulkProtocols())
+	protocols := slices.Concat(blocks.BulkProtocols(), operator.BulkProtocols())
 	n.deps.Transport = bulk.Wrap(n.deps.Transport, protocols...)
 }
 

@@ -1,6 +1,7 @@
 package integrations_test
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"net/http"
 	"sync"
@@ -71,6 +72,24 @@ func TestANewNodeThatFillsUpOverASlowLinkDoesNotDelayPosts(t *testing.T) {
 			w.Converge()
 			if got, want := w.BlockCount(added), w.BlockCount(0); got != want {
 				w.T.Errorf("the new node has %d of %d blocks", got, want)
+			}
+		})
+	})
+}
+
+func TestADownloadFromOtherNodesOverSlowLinksDoesNotDelayPosts(t *testing.T) {
+	simcluster.WithCommunity(t, 5, func(w *simcluster.Simulation) {
+		content := sound(12_000_000)
+		file := w.Upload(0, content)
+		time.Sleep(time.Minute) // all owners have their blocks, and no transfer goes on
+		for _, n := range w.Nodes {
+			w.Net.SetUplink(n.Name, twoMbit)
+		}
+		postsStayPrompt(w, func() {
+			began := time.Now()
+			got, err := w.Download(4, file)
+			if took := time.Since(began); err != nil || !bytes.Equal(got, content) || took < time.Second {
+				w.T.Errorf("%d bytes, some from other nodes, after %v: %v", len(got), took, err)
 			}
 		})
 	})

@@ -20,7 +20,7 @@ import (
 func (c *cluster) bytesTo(to p2p.NodeID, protocols ...string) (bytes uint64) {
 	for flow, volume := range c.net.Traffic() {
 		for _, p := range protocols {
-			if flow.To == to && flow.Protocol == p {
+			if flow.To == to && strings.HasPrefix(flow.Protocol, p) {
 				bytes += uint64(volume.Bytes)
 			}
 		}

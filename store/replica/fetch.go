@@ -21,9 +21,6 @@ const (
 	dotOverhead = 192 // for each dot; see also wire.RowOverhead
 )
 
-// BulkProtocols returns the protocols that carry catch-up pages, for bulk.Wrap.
-func BulkProtocols() []string { return []string{protoFetch, protoSnapshot} }
-
 type fetchRequest struct {
 	Partition store.Partition `cbor:"1,keyasint"`
 	Missing   []byte          `cbor:"2,keyasint"`           // a vector of the requested dots

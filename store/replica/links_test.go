@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -171,6 +172,34 @@ func TestWriteToAllOwnersUsesHintWhenOneOwnerIsLeft(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		if receipt, err := c.on(owners[0]).Write(everywhere(), put(k, "v")); !errors.Is(err, store.ErrDurability) || receipt.Copies != 2 {
 			t.Errorf("%+v, %v", receipt, err)
+		}
+	})
+}
+
+func TestCatchingUpThroughARelayDoesNotDelayWritesOnASlowLink(t *testing.T) {
+	simulate(t, 4, lan, func(c *cluster) {
+		k, owners, _ := c.away()
+		c.crash(owners[2])
+		for i := range 60 {
+			c.write(c.t.Context(), owners[0], put(key(int(k.Slot), "old"+strconv.Itoa(i)), strings.Repeat("x", 50_000)))
+		}
+		time.Sleep(15 * time.Second) // longer than batches are pushed
+		for _, owner := range owners[:2] {
+			c.net.Cut(owner, owners[2])
+			c.net.SetUplink(owner, 2_000_000/8)
+		}
+		c.start(owners[2])
+		for range 100 {
+			for _, owner := range owners[:2] {
+				began := time.Now()
+				if c.write(c.t.Context(), owner, put(k, "new")); time.Since(began) > 300*time.Millisecond {
+					c.t.Fatalf("a write took %v", time.Since(began))
+				}
+			}
+			time.Sleep(300 * time.Millisecond)
+		}
+		if !c.on(owners[2]).Current(c.t.Context(), k.Slot) {
+			t.Error("the owner has not caught up")
 		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
+	"grapevine/p2p/bulk"
 	"grapevine/p2p/relay"
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
@@ -26,6 +27,7 @@ type network struct {
 	membership membershipState // set by Open
 
 	links        *relay.Transport // all requests and messages go through it
+	paced        *bulk.Transport  // on top of links, so that pages for catching up are paced through a relay too
 	rerouted     signal           // the route to a peer has changed
 	guard        guard
 	newerWarning rate.Sometimes // limits warnings about peers that run a later build
@@ -59,6 +61,7 @@ func (nw *network) openLinks() {
 		Transport: nw.cfg.Transport, Members: nw.cfg.Members, Log: nw.log,
 		Wanted: nw.needsRoute, Changed: nw.rerouted.raise,
 	})
+	nw.paced = bulk.Wrap(nw.links, protoFetch, protoSnapshot)
 }
 
 // Infrequent messages are CBOR; rows in them have their own encoding. Decoding has limits, since
@@ -83,7 +86,7 @@ func (nw *network) call(ctx context.Context, to p2p.NodeID, protocol string, in,
 	if err != nil {
 		return err
 	}
-	reply, err := nw.links.Call(ctx, to, protocol, request)
+	reply, err := nw.paced.Call(ctx, to, protocol, request)
 	if isBan(err) {
 		nw.noteBan()
 	}
@@ -99,7 +102,7 @@ func (nw *network) call(ctx context.Context, to p2p.NodeID, protocol string, in,
 // handle registers a handler of CBOR requests. It returns store.ErrUnavailable until this
 // node knows the ring.
 func handle[In, Out any](nw *network, protocol string, h func(context.Context, p2p.NodeID, In) (Out, error)) {
-	nw.links.Handle(protocol, nw.guarded(func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
+	nw.paced.Handle(protocol, nw.guarded(func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 		if nw.placement.Load() == nil {
 			return nil, wire.ToRemote(store.ErrUnavailable)
 		}

@@ -139,7 +139,7 @@ func TestABusyNodeTakesOneSnapshotOfEachPartition(t *testing.T) {
 		c.quiet()
 		var pages atomic.Int64
 		count := func(_, _ p2p.NodeID, protocol string) {
-			if protocol == "replica/snapshot" {
+			if strings.HasPrefix(protocol, "replica/snapshot/call") {
 				pages.Add(1)
 			}
 		}
