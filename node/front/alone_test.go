@@ -2,10 +2,13 @@ package front_test
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"grapevine/p2p"
+	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 )
 
@@ -26,6 +29,10 @@ func TestANodeThatIsAloneSaysSoAndWritesAgainAsAdvised(t *testing.T) {
 				}
 				if _, status := s.LogIn(0, "eve", simcluster.Password); status != 503 {
 					t.Errorf("a login, which would not be listed: %d", status)
+				}
+				if miss := s.Send(0, eve, "GET", "/v1/users/@nobody", ""); miss.Code != 503 ||
+					!strings.Contains(miss.Body.String(), "to confirm that it does not exist") {
+					t.Errorf("a miss: %d %s", miss.Code, miss.Body)
 				}
 				s.HomeShows(0, eve, "before")
 				health := s.Send(0, simcluster.TheOperator(), "GET", "/v1/cluster/health", "").Body.String()
@@ -94,5 +101,34 @@ func TestRepeatingARequestConfirmsNothingThatIsOnOneDisk(t *testing.T) {
 			s.Converge()
 			s.Send(home, eve, r.method, ids.Replace(r.path), ids.Replace(r.body))
 		}
+	})
+}
+
+// TestARepeatedImportConfirmsNothingThatIsOnOneDisk leaves rows on a node that is alone, where the next import
+// finds them.
+func TestARepeatedImportConfirmsNothingThatIsOnOneDisk(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		eve, bob := s.SignUp(0, "eve"), s.SignUp(0, "bob")
+		bulk := `{"type":"follow","user":"` + eve.ID + `","other":"` + bob.ID + `"}`
+		archive := `{"type":"grapevine-export","version":1}` + "\n"
+		archive += `{"type":"list","id":"` + social.NewID(1, time.Now()) + `","title":"wine"}`
+		check := func(query string, want int) {
+			t.Helper()
+			for name, w := range map[string]*httptest.ResponseRecorder{
+				"a bulk import":       s.Send(0, simcluster.TheOperator(), "POST", "/v1/bulk"+query, bulk),
+				"an account's import": s.Send(0, eve, "POST", "/v1/users/me/import"+query, archive),
+			} {
+				if w.Code != want {
+					t.Errorf("%s: %d %s, want %d", name, w.Code, w.Body, want)
+				}
+			}
+		}
+		heal := s.Split()
+		check("?durability=1", http.StatusOK)
+		check("?durability=1", http.StatusOK)
+		check("", http.StatusServiceUnavailable)
+		heal()
+		check("", http.StatusOK)
 	})
 }

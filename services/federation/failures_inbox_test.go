@@ -335,3 +335,32 @@ func TestAMemberIsNotDeniedByANodeThatIsCutOff(t *testing.T) {
 		}
 	})
 }
+
+func TestARepeatedActivityIsNotAcceptedWhileItsFirstAttemptIsOnOneDisk(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		_, zoe := m.memberAndRemote()
+		time.Sleep(time.Minute) // until the cluster is steady, and activities are applied at once
+		r := m.Nodes[0].Store().Ring()
+		owner := r.Owners(r.PartitionOf(schema.User(social.RemoteID(zoe.URI)).Slot))[0]
+		leader := slices.IndexFunc(m.Nodes, func(n *simcluster.Node) bool { return n.Name == owner })
+		m.deliver(zoe, zoe.Activity("Create", zoe.Note("to fill the caches")), leader)
+		m.idle()
+
+		slowOthers := func(by time.Duration) {
+			for _, n := range slices.Delete(slices.Clone(m.Nodes), leader, leader+1) {
+				n.DB.Slow(by)
+			}
+		}
+		slowOthers(2 * time.Minute)
+		defer slowOthers(0)
+		create := zoe.Activity("Create", zoe.Note("twice"))
+		for attempt := range 2 {
+			status, _ := zoe.Send(m.T.Context(), noMasterBase+"/ap/inbox", create)
+			if status != http.StatusServiceUnavailable {
+				t.Errorf("attempt %d: %d", attempt+1, status)
+			}
+			m.Settle() // its job finds the post
+		}
+	})
+}

@@ -102,6 +102,9 @@ func (c worker) work(ctx context.Context, j job, a attempt) error {
 	if actsOnOwnRows(j) { // fan-out may have added it before a majority had the change
 		ctx = consistency.Everyone(ctx)
 	}
+	if j.Kind == schema.ReceiveActivity { // it may find that an earlier attempt has applied it
+		ctx = store.ConfirmReads(ctx, schema.User(j.Actor).Slot)
+	}
 	switch {
 	case j.Kind == schema.ApplyRules:
 		return c.expiry.applyRules(ctx, j.Subject)

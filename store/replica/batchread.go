@@ -212,7 +212,8 @@ func noteGap(ctx context.Context, err error) error {
 // read.
 func (m batchRead[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err error) {
 	stale := func(q Q) bool { return !m.rp.Current(ctx, m.slot(q)) }
-	if slices.ContainsFunc(qs, stale) {
+	isConfirmed := store.ConfirmedSlots(ctx)
+	if slices.ContainsFunc(qs, func(q Q) bool { return stale(q) || isConfirmed(m.slot(q)) }) {
 		return nil, false, nil
 	}
 	if m.caches(ctx, qs) {
@@ -264,8 +265,17 @@ func (m batchRead[Q, A]) gather(ctx context.Context, qs []Q, failed []p2p.NodeID
 
 // groups splits a batch into readGroups.
 func (m batchRead[Q, A]) groups(ctx context.Context, qs []Q, failed []p2p.NodeID) (all []*readGroup[Q]) {
-	reader := m.rp.readers(ctx, m.op, failed)
+	reader, isConfirmed := m.rp.readers(ctx, m.op, failed), store.ConfirmedSlots(ctx)
 	byPartition := map[store.Partition]*readGroup[Q]{}
+	for _, q := range qs { // a partition with a read to confirm is a group of its own
+		if !isConfirmed(m.slot(q)) {
+			continue
+		}
+		if p := m.rp.partitionOf(m.slot(q)); byPartition[p] == nil {
+			byPartition[p] = &readGroup[Q]{partitions: []store.Partition{p}}
+			all = append(all, byPartition[p])
+		}
+	}
 	for i, q := range qs {
 		p := m.rp.partitionOf(m.slot(q))
 		b := byPartition[p]

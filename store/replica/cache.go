@@ -16,9 +16,12 @@ func (rp *readPath) eachUsable(
 	ctx context.Context, n int, slot func(int) (store.Slot, bool), fn func(i int, local, subscribed bool),
 ) {
 	var waiting []int
+	isConfirmed := store.ConfirmedSlots(ctx)
 	for i := range n {
-		if at, cached := slot(i); !cached || rp.Current(ctx, at) {
-			fn(i, cached, false)
+		if at, cached := slot(i); !cached || isConfirmed(at) {
+			fn(i, false, false)
+		} else if rp.Current(ctx, at) {
+			fn(i, true, false)
 		} else if ok, pending := rp.stream.subscriber.Poll(ctx, at); !pending {
 			fn(i, false, ok)
 		} else {

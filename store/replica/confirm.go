@@ -28,19 +28,36 @@ const maxResent = 3 * store.MaxWrite
 // basis is the rows that a request has decided on.
 type basis struct {
 	mutations []store.Mutation
-	reads     []transact.Check
+	reads     []transact.Check // of a transaction
+	keys      []store.Key
+	ranges    []store.Range
+}
+
+// hasSlot reports whether one of the keys or ranges of b is in a selected slot.
+func (b basis) hasSlot(selects func(store.Slot) bool) bool {
+	return slices.ContainsFunc(b.keys, func(k store.Key) bool { return selects(k.Slot) }) ||
+		slices.ContainsFunc(b.ranges, func(r store.Range) bool { return selects(r.Slot) })
 }
 
 // matcher returns a function that reports whether a row is part of b.
 func (b basis) matcher() func(store.Key) bool {
-	named := make(map[store.Key]bool, len(b.mutations))
+	named, ranges := make(map[store.Key]bool, len(b.mutations)+len(b.keys)), slices.Clip(b.ranges)
 	for _, m := range b.mutations {
 		named[m.Key] = true
 	}
+	for _, k := range b.keys {
+		named[k] = true
+	}
+	for _, c := range b.reads {
+		if c.Kind == store.ReadRow {
+			named[store.Key{Slot: c.Slot, Family: c.Family, Sort: c.Prefix}] = true
+		} else {
+			ranges = append(ranges, c.Range)
+		}
+	}
 	return func(k store.Key) bool {
-		return named[k] || slices.ContainsFunc(b.reads, func(c transact.Check) bool {
-			isIn := k.Sort == c.Prefix || c.Kind != store.ReadRow && strings.HasPrefix(k.Sort, c.Prefix)
-			return k.Slot == c.Slot && k.Family == c.Family && isIn
+		return named[k] || slices.ContainsFunc(ranges, func(r store.Range) bool {
+			return k.Slot == r.Slot && k.Family == r.Family && strings.HasPrefix(k.Sort, r.Prefix)
 		})
 	}
 }
@@ -99,6 +116,16 @@ func (rep *replicator) confirmRows(ctx context.Context, p store.Partition, b bas
 	return unwritten(rep.confirmEarlier(ctx, p, rep.partitions[p].unconfirmedDots(), b, g))
 }
 
+// confirmRead is confirmRows for a read with wire.Demand.Confirmed, which this node has served. After an error,
+// another owner may serve it.
+func (rep *replicator) confirmRead(ctx context.Context, p store.Partition, b basis) error {
+	err := rep.confirmRows(ctx, p, b, rep.goalFor(store.Default))
+	if errors.Is(err, wire.ErrUnconfirmed) {
+		return fmt.Errorf("%w: the rows are on only one disk", store.ErrUnavailable)
+	}
+	return err
+}
+
 // confirmReadsAt has a transaction, if it ends without a write, confirm the rows that it has read from a node.
 func (rep *replicator) confirmReadsAt(ctx context.Context, node p2p.NodeID, p store.Partition) {
 	g := rep.goalOf(ctx)
@@ -140,18 +167,7 @@ func (lc *localCopies) isUnconfirmed(r readRequest) bool {
 	if dots == nil {
 		return false
 	}
-	var b basis
-	for _, key := range r.Keys {
-		k, _, _ := wire.ConsumeKey(key) // the read has checked it
-		b.mutations = append(b.mutations, store.Mutation{Key: k})
-	}
-	for _, counted := range r.Counted {
-		b.reads = append(b.reads, transact.Check{Read: store.CountRead(counted)})
-	}
-	if r.Range != nil {
-		b.reads = append(b.reads, transact.Check{Read: store.RangeRead(*r.Range)})
-	}
-	deltas, _, err := lc.deltasOf(r.Partition, dots, b)
+	deltas, _, err := lc.deltasOf(r.Partition, dots, r.basis())
 	return err != nil || len(deltas) > 0
 }
 

@@ -137,6 +137,21 @@ func TestARepeatedRequestConfirmsItsFirstAttempt(t *testing.T) {
 			return err
 		})
 	}
+	read := func(read func(context.Context, store.Rows, store.Key) error) func(store.Rows, store.Key) error {
+		return func(rows store.Rows, k store.Key) error {
+			ctx := store.WithRequest(context.Background(), &store.Request{Brief: true})
+			_ = read(ctx, rows, k) // which fills the caches
+			return read(store.ConfirmReads(ctx, k.Slot), rows, k)
+		}
+	}
+	get := read(func(ctx context.Context, rows store.Rows, k store.Key) error {
+		_, err := rows.GetMany(ctx, []store.Key{{Slot: k.Slot ^ 1, Family: k.Family}, k})
+		return err
+	})
+	scan := read(func(ctx context.Context, rows store.Rows, k store.Key) error {
+		_, err := rows.Scan(ctx, store.Range{Slot: k.Slot, Family: k.Family, Limit: 10})
+		return err
+	})
 	for name, test := range map[string]struct {
 		first  string // the value of the first attempt, or "" if it removes the row
 		repeat func(store.Rows, store.Key) error
@@ -146,6 +161,8 @@ func TestARepeatedRequestConfirmsItsFirstAttempt(t *testing.T) {
 		"a removal that finds no row":         {"", write(store.Remove, store.IfExists, store.ErrNotFound)},
 		"a transaction that finds the row":    {"first", decide},
 		"a transaction that finds it removed": {"", decide},
+		"a confirmed read that finds the row": {"first", get},
+		"a confirmed scan that finds it gone": {"", scan},
 	} {
 		for _, via := range []string{"the coordinator", "another node"} {
 			t.Run(name+" through "+via, func(t *testing.T) {

@@ -43,26 +43,40 @@ func (rp *readPath) readOrder(p store.Partition, d wire.Demand) []p2p.NodeID {
 	return nil
 }
 
-// getAt reads keys of one partition at its best owner.
-func (rp *readPath) getAt(ctx context.Context, p store.Partition, d wire.Demand, ks []store.Key) ([]crdt.Row, error) {
-	if d.None() && rp.isLocalBackgroundRead(ctx, p) {
-		if rows, err := rp.copies.getLocal(ks); err == nil && rp.copies.serves(p) {
-			return rows, nil
+// readAt reads the rows b of a partition at its best owner.
+func readAt[A any](
+	ctx context.Context, rp *readPath, op Op, p store.Partition, d wire.Demand, b basis,
+	local func() (A, error), remote func(context.Context, p2p.NodeID, wire.Demand) (A, error),
+) (A, error) {
+	d.Confirmed = b.hasSlot(store.ConfirmedSlots(ctx)) && !rp.replicator.goalOf(ctx).takesOne
+	if d.None() && !d.Confirmed && rp.isLocalBackgroundRead(ctx, p) {
+		if a, err := local(); err == nil && rp.copies.serves(p) {
+			return a, nil
 		}
 	}
-	return job[[]crdt.Row]{
-		net: rp.net, op: OpRead, partition: p, order: rp.readOrder(p, d), preferLocal: d.None(),
-		local: func(ctx context.Context) (rows []crdt.Row, err error) {
+	return job[A]{
+		net: rp.net, op: op, partition: p, order: rp.readOrder(p, d), preferLocal: d.None(),
+		local: func(ctx context.Context) (a A, err error) {
 			err = rp.readHere(ctx, p, d, func() (err error) {
-				rows, err = rp.copies.getLocal(ks)
+				a, err = local()
 				return err
 			})
-			return rows, err
+			if err == nil && d.Confirmed {
+				err = rp.replicator.confirmRead(ctx, p, b)
+			}
+			return a, err
 		},
-		remote: func(ctx context.Context, node p2p.NodeID) ([]crdt.Row, error) {
-			return rp.getRemote(ctx, node, p, d, ks)
-		},
+		remote: func(ctx context.Context, node p2p.NodeID) (A, error) { return remote(ctx, node, d) },
 	}.run(ctx)
+}
+
+// getAt reads keys of one partition at its best owner.
+func (rp *readPath) getAt(ctx context.Context, p store.Partition, d wire.Demand, ks []store.Key) ([]crdt.Row, error) {
+	return readAt(ctx, rp, OpRead, p, d, basis{keys: ks},
+		func() ([]crdt.Row, error) { return rp.copies.getLocal(ks) },
+		func(ctx context.Context, node p2p.NodeID, d wire.Demand) ([]crdt.Row, error) {
+			return rp.getRemote(ctx, node, p, d, ks)
+		})
 }
 
 // Scan implements store.Rows.
@@ -78,24 +92,11 @@ func (rp *readPath) Scan(ctx context.Context, r store.Range) ([]store.Entry, err
 func (rp *readPath) scanAt(
 	ctx context.Context, p store.Partition, d wire.Demand, r store.Range,
 ) ([]store.Entry, error) {
-	if d.None() && rp.isLocalBackgroundRead(ctx, p) {
-		if out, err := rp.copies.scanLocal(r); err == nil && rp.copies.serves(p) {
-			return out, nil
-		}
-	}
-	return job[[]store.Entry]{
-		net: rp.net, op: OpScan, partition: p, order: rp.readOrder(p, d), preferLocal: d.None(),
-		local: func(ctx context.Context) (out []store.Entry, err error) {
-			err = rp.readHere(ctx, p, d, func() (err error) {
-				out, err = rp.copies.scanLocal(r)
-				return err
-			})
-			return out, err
-		},
-		remote: func(ctx context.Context, node p2p.NodeID) ([]store.Entry, error) {
+	return readAt(ctx, rp, OpScan, p, d, basis{ranges: []store.Range{r}},
+		func() ([]store.Entry, error) { return rp.copies.scanLocal(r) },
+		func(ctx context.Context, node p2p.NodeID, d wire.Demand) ([]store.Entry, error) {
 			return rp.scanRemote(ctx, node, p, d, r)
-		},
-	}.run(ctx)
+		})
 }
 
 // Count implements store.Rows.
@@ -109,17 +110,9 @@ func (rp *readPath) Count(ctx context.Context, r store.Range) (int, error) {
 
 // countAt counts ranges of one partition at its best owner.
 func (rp *readPath) countAt(ctx context.Context, p store.Partition, d wire.Demand, rs []store.Range) ([]int, error) {
-	return job[[]int]{
-		net: rp.net, op: OpScan, partition: p, order: rp.readOrder(p, d), preferLocal: d.None(),
-		local: func(ctx context.Context) (counts []int, err error) {
-			err = rp.readHere(ctx, p, d, func() (err error) {
-				counts, err = rp.copies.countLocal(rs)
-				return err
-			})
-			return counts, err
-		},
-		remote: func(ctx context.Context, node p2p.NodeID) ([]int, error) {
+	return readAt(ctx, rp, OpScan, p, d, basis{ranges: rs},
+		func() ([]int, error) { return rp.copies.countLocal(rs) },
+		func(ctx context.Context, node p2p.NodeID, d wire.Demand) ([]int, error) {
 			return rp.countRemote(ctx, node, p, d, rs)
-		},
-	}.run(ctx)
+		})
 }

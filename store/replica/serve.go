@@ -29,6 +29,19 @@ type readRequest struct {
 	Partial   bool                   `cbor:"12,keyasint,omitempty"` // the sender understands readReply.More
 }
 
+// basis returns the rows of a request that has been served.
+func (r readRequest) basis() basis {
+	b := basis{ranges: r.Counted}
+	if r.Range != nil {
+		b.ranges = []store.Range{*r.Range}
+	}
+	for _, key := range r.Keys {
+		k, _, _ := wire.ConsumeKey(key) // the read has checked it
+		b.keys = append(b.keys, k)
+	}
+	return b
+}
+
 // readReply has the result of a read. Rows has one row per element of Keys, in the same
 // order; for other reads, each element is a key and a row. Key 2 must not be reused.
 type readReply struct {
@@ -71,12 +84,20 @@ func (rp *readPath) handleRead(ctx context.Context, from p2p.NodeID, request rea
 		return readReply{}, wire.ErrMalformed
 	}
 	defer func(began time.Time) { rp.net.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
-	if request.Demand.Coordinator {
-		defer func() { reply.Unconfirmed = err == nil && rp.copies.isUnconfirmed(request) }()
+	switch reply, err = rp.serveRead(ctx, request); {
+	case err != nil:
+	case request.Demand.Confirmed:
+		err = rp.replicator.confirmRead(ctx, request.Partition, request.basis())
+	case request.Demand.Coordinator:
+		reply.Unconfirmed = rp.copies.isUnconfirmed(request)
 	}
 	if request.Partial {
-		defer reply.truncate()
+		reply.truncate()
 	}
+	return reply, err
+}
+
+func (rp *readPath) serveRead(ctx context.Context, request readRequest) (readReply, error) {
 	switch {
 	case request.Range != nil && rp.copies.lacks(request.Range.Family),
 		request.Index != nil && rp.copies.lacks(request.Index.Family):

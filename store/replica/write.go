@@ -218,7 +218,7 @@ func (wp *writePath) writeHere(
 func (wp *writePath) acknowledge(
 	ctx context.Context, local *localWrite, earlier *causal.Vector, g goal,
 ) (receipt store.Receipt, err error) {
-	p, b := local.partition, basis{local.write.Mutations, local.checks}
+	p, b := local.partition, basis{mutations: local.write.Mutations, reads: local.checks}
 	receipt = store.Receipt{Partition: p, Dot: local.delta.dot, Copies: 1}
 	switch isFound := errors.Is(local.err, store.ErrExists); {
 	case errors.Is(local.err, store.ErrNotFound):

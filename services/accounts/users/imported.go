@@ -115,7 +115,7 @@ func (s *Service) ImportedGrant(who social.Identity, app social.AuthorizedApp) (
 // Claim claims a username for an account that is about to be created. It also succeeds if an
 // earlier attempt made the claim. The error is Conflict if another account has the name.
 func (s *Service) Claim(ctx context.Context, username, user string) error {
-	if holder, err := s.claimant(ctx, username); err == nil && holder == user {
+	if holder, err := s.claimant(store.ConfirmReads(ctx), username); err == nil && holder == user {
 		return nil
 	}
 	_, err := s.claim(ctx, username, user, "")

@@ -155,7 +155,7 @@ func (s *Service) claimAnother(ctx context.Context, name, user string) (store.Re
 		return store.Receipt{}, err
 	}
 	if former {
-		if holder, _ := s.claimant(ctx, name); holder == user {
+		if holder, _ := s.claimant(store.ConfirmReads(ctx), name); holder == user {
 			return store.Receipt{}, nil
 		}
 	}

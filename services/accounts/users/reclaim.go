@@ -15,7 +15,7 @@ func (s *Service) Reclaim(ctx context.Context, name, user string) error {
 	if !validName(name) {
 		return social.InvalidField("username", "must be 1 to %d characters from a-z, 0-9 and _", social.MaxUsername)
 	}
-	holder, err := s.claimant(consistency.Majority(ctx), name)
+	holder, err := s.claimant(store.ConfirmReads(consistency.Majority(ctx)), name)
 	if holder == user || err != nil && social.KindOf(err) != social.NotFound {
 		return err
 	}

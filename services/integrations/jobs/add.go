@@ -243,6 +243,7 @@ func (s *Service) findExisting(ctx context.Context, b batch, records []schema.Jo
 			return store.ErrExists
 		}
 	}
+	ctx = store.ConfirmReads(ctx) // they may be newer than the write
 	for i, j := range records {
 		var err error
 		if j.Keyed {

@@ -13,9 +13,11 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/platform/sheet"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // Import reads an export, Mastodon's archive or a CSV file from r into the authenticated user's account,
@@ -40,6 +42,7 @@ func (s *Service) ImportWith(ctx context.Context, r io.Reader, who social.Identi
 	if err := s.Check(ctx, who, ref, kind); err != nil {
 		return social.Imported{}, nil, err
 	}
+	ctx = store.ConfirmReads(ctx, schema.User(who.User).Slot) // it skips what an earlier attempt has imported
 	who, err := s.withGeneration(ctx, who)
 	if err != nil {
 		return social.Imported{}, nil, err

@@ -54,7 +54,7 @@ func (t *importer) findUsers(ctx context.Context, batch []*line) error {
 	for i, id := range ids {
 		accounts[i] = schema.User(id)
 	}
-	rows, err := t.readConfirmed(ctx, accounts)
+	rows, err := t.readReferred(ctx, accounts)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (t *importer) idsOf(ctx context.Context, refs []string) ([]string, error) {
 			names[i] = social.FoldName(name)
 		}
 	}
-	rows, err := t.readConfirmed(ctx, keys)
+	rows, err := t.readReferred(ctx, keys)
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +158,7 @@ func (t *importer) findPosts(ctx context.Context, batch []*line) (kept map[strin
 	if err := t.lookUp(ctx, own, t.Read, kept); err != nil { // most are new, so skip the quorum read
 		return nil, err
 	}
-	return kept, t.lookUp(ctx, others, t.readConfirmed, kept)
+	return kept, t.lookUp(ctx, others, t.readReferred, kept)
 }
 
 // lookUp finds posts by source id or local id.

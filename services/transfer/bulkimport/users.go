@@ -155,7 +155,7 @@ func (t *importer) updateExisting(ctx context.Context, l *line, known crdt.Row) 
 	if l.id, _, err = schema.DecodeImported(known); err != nil || l.user.PasswordHash+l.user.Email == "" {
 		return err
 	}
-	row, err := t.Rows.Get(ctx, schema.Credential(l.id))
+	row, err := t.Rows.Get(store.ConfirmReads(ctx), schema.Credential(l.id))
 	if errors.Is(err, store.ErrNotFound) {
 		return nil // the account was deleted
 	}

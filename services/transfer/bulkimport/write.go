@@ -151,28 +151,39 @@ func (s *Service) writeTogether(ctx context.Context, actions []*action) error {
 	return s.writeTogether(ctx, actions[half:])
 }
 
-// Read returns the rows of keys, in their order. Like Write, it is paced, and waits for busy owners.
+// Read returns the rows of keys, in their order. Like Write, it is paced, and waits for busy owners. An import skips
+// the rows that it finds, so those are confirmed. That takes more requests, and most rows are absent.
 func (s *Service) Read(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
-	return s.read(ctx, keys, func(some []store.Key) (found []crdt.Row, err error) {
-		err = withRetry(ctx, func() (err error) {
-			found, err = s.Rows.GetMany(ctx, some)
-			return err
-		})
-		return found, err
+	rows, err := s.read(ctx, keys, s.get)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.reread(store.ConfirmReads(ctx), keys, rows, true, s.get); err != nil {
+		return nil, err
+	}
+	return rows, nil
+}
+
+// getter reads the rows of keys.
+type getter func(context.Context, []store.Key) ([]crdt.Row, error)
+
+func (s *Service) get(ctx context.Context, keys []store.Key) (found []crdt.Row, err error) {
+	err = withRetry(ctx, func() (err error) {
+		found, err = s.Rows.GetMany(ctx, keys)
+		return err
 	})
+	return found, err
 }
 
 // read calls get for some of the keys at a time.
-func (s *Service) read(
-	ctx context.Context, keys []store.Key, get func([]store.Key) ([]crdt.Row, error),
-) ([]crdt.Row, error) {
+func (s *Service) read(ctx context.Context, keys []store.Key, get getter) ([]crdt.Row, error) {
 	rows := make([]crdt.Row, 0, len(keys))
 	for len(keys) > 0 {
 		n, began := min(len(keys), readRows), time.Now()
 		if s.Pacer.InUse() {
 			n = min(n, stepKeys)
 		}
-		found, err := get(keys[:n])
+		found, err := get(ctx, keys[:n])
 		if err != nil {
 			return nil, err
 		}
@@ -182,28 +193,32 @@ func (s *Service) read(
 	return rows, nil
 }
 
-// readConfirmed is like Read, but rereads missing rows from a quorum, because they may have just
+// reread replaces those of the rows of keys that exist, or else those that do not.
+func (s *Service) reread(ctx context.Context, keys []store.Key, rows []crdt.Row, existing bool, get getter) error {
+	var again []store.Key
+	var at []int
+	for i, row := range rows {
+		if row.Exists() == existing {
+			again, at = append(again, keys[i]), append(at, i)
+		}
+	}
+	found, err := s.read(ctx, again, get)
+	for i, row := range found {
+		rows[at[i]] = row
+	}
+	return err
+}
+
+// readReferred returns rows that lines refer to. It rereads missing ones from a quorum, because they may have just
 // been written through another node.
-func (t *importer) readConfirmed(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
-	rows, err := t.Read(ctx, keys)
+func (t *importer) readReferred(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+	rows, err := t.read(ctx, keys, t.get)
 	if err != nil {
 		return nil, err
 	}
-	var missing []store.Key
-	var at []int
-	for i, row := range rows {
-		if !row.Exists() {
-			missing, at = append(missing, keys[i]), append(at, i)
-		}
-	}
-	found, err := t.read(ctx, missing, func(some []store.Key) ([]crdt.Row, error) {
-		return t.Rows.GetMany(consistency.Majority(ctx), some)
-	})
+	err = t.reread(consistency.Majority(ctx), keys, rows, false, t.Rows.GetMany)
 	if errors.Is(err, store.ErrUnavailable) {
 		return rows, nil // fall back to the first result
-	}
-	for i, row := range found {
-		rows[at[i]] = row
 	}
 	return rows, err
 }

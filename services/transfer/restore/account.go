@@ -76,6 +76,7 @@ func (s *Service) RestoreAccount(ctx context.Context, in social.AccountRestore) 
 	if err != nil {
 		return out, err
 	}
+	ctx = store.ConfirmReads(ctx)
 	now, err := s.state(ctx, in)
 	if err == nil && in.Step == social.RestoreBegin {
 		if !now.credential.Exists() {

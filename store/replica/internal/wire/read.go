@@ -21,6 +21,8 @@ type Demand struct {
 	Strong bool `cbor:"6,keyasint,omitempty"`
 	// OneOfTwo is as in store.Request.
 	OneOfTwo bool `cbor:"7,keyasint,omitempty"`
+	// Confirmed asks for an answer only once what was read has a second copy. See store.ConfirmReads.
+	Confirmed bool `cbor:"8,keyasint,omitempty"`
 }
 
 // DemandOf returns the Demand of the context's request on a partition.
@@ -37,7 +39,7 @@ func DemandOf(ctx context.Context, p store.Partition) Demand {
 	return d
 }
 
-// None reports whether any owner can answer at once.
+// None reports whether any owner can read at once.
 func (d Demand) None() bool { return len(d.Needs) == 0 && !d.Quorum && !d.Coordinator }
 
 // Vector returns the vector of the writes that the session must see.
