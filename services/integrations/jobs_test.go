@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 )
@@ -318,4 +319,35 @@ func refusesElsewhere(s *simcluster.Simulation, worker *simcluster.Account) {
 	if slices.Sort(taking); !slices.Equal(taking, []string{"complete-job", "extend-job", "fail-job", "lease-jobs", "snooze-job"}) {
 		s.T.Errorf("worker tokens are taken by %v", taking)
 	}
+}
+
+func TestALeaseThatGetsNoSecondCopyIsNoAttempt(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		eve := s.SignUp(0, "eve")
+		partition := s.Nodes[0].Store().Ring().PartitionOf(schema.User(eve.ID).Slot)
+		leader := slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Store().Leads(partition) })
+		job := map[string]any{"payload": 1, "max_attempts": 1, "key": "only"}
+		var added, again social.Job
+		s.Expect(http.StatusCreated, leader, eve, "POST", "/v1/queues/q/jobs", job, &added)
+		s.Settle()
+		for _, n := range s.Nodes {
+			if n != s.Nodes[leader] {
+				s.Net.Cut(s.Nodes[leader].Name, n.Name)
+			}
+		}
+		lease := map[string]int{"seconds": 5}
+		s.Expect(http.StatusServiceUnavailable, leader, eve, "POST", "/v1/queues/q/lease", lease, nil)
+		s.Settle()
+		s.Net.Heal()
+		s.Converge()
+		s.Settle()
+
+		s.Do(leader, eve, "POST", "/v1/queues/q/jobs", job, &again)
+		var leased struct{ Items []social.LeasedJob }
+		s.Expect(http.StatusOK, leader, eve, "POST", "/v1/queues/q/lease", lease, &leased)
+		if len(leased.Items) != 1 || leased.Items[0].ID != added.ID || leased.Items[0].Attempt != 1 || again.ID != added.ID {
+			t.Errorf("job %s: its key leads to %s, and a worker gets %+v", added.ID, again.ID, leased.Items)
+		}
+	})
 }

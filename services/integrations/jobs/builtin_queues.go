@@ -169,7 +169,14 @@ func (w worker) do(ctx context.Context, user string, reply leaseReply) (failed, 
 		return nil, err
 	}
 	who, job := social.Identity{User: user}, leased[0]
-	result, failed := w.attempt(ctx, who, job)
+	if failed = w.checkWanted(ctx, user, job.ID); errors.Is(failed, store.ErrUnavailable) {
+		w.moves.takeBack(ctx, user, reply.Jobs...)
+		return nil, failed
+	}
+	var result []byte
+	if failed == nil {
+		result, failed = w.attempt(ctx, who, job)
+	}
 	switch social.KindOf(failed) {
 	case social.Invalid, social.NotFound, social.Forbidden, social.Conflict, social.TooLarge:
 		_, err = w.settle(ctx, who, job.ID, job.Lease, giveUp(failed.Error(), social.CodeOf(failed)))
@@ -204,9 +211,6 @@ func (w worker) checkWanted(ctx context.Context, user, job string) error {
 
 // attempt runs a job, and cancels it if its lease is lost.
 func (w worker) attempt(ctx context.Context, who social.Identity, job social.LeasedJob) (result []byte, err error) {
-	if err := w.checkWanted(ctx, who.User, job.ID); err != nil {
-		return nil, err
-	}
 	ctx, stop := context.WithCancel(ctx)
 	var keeping sync.WaitGroup
 	defer keeping.Wait()

@@ -166,6 +166,9 @@ func (b *Broker) grant(ctx context.Context, r leaseRequest, taken []schema.JobPl
 				continue
 			}
 		}
+		if errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrUncertain) {
+			b.moves.takeBack(ctx, r.User, reply.Jobs...)
+		}
 		if err != nil {
 			return leaseReply{}, fmt.Errorf("lease jobs: %w", err)
 		}

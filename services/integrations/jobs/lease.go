@@ -9,8 +9,6 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"grapevine/crdt/causal"
-	"grapevine/services/platform/consistency"
-	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -81,7 +79,7 @@ func (s *Service) Lease(ctx context.Context, who social.Identity, queue string, 
 			err = s.checkToken(ctx, who) // it may have been revoked while the worker waited
 		}
 		if err != nil {
-			s.returnJobs(context.WithoutCancel(ctx), who, reply.Jobs)
+			s.moves.takeBack(ctx, who.User, reply.Jobs...)
 			return nil, err
 		}
 		if len(reply.Jobs) > 0 || left <= maxPoll {
@@ -106,19 +104,6 @@ func (s *Service) acceptLeases(ctx context.Context, reply leaseReply) ([]social.
 		store.RequestOf(ctx).Record(store.Receipt{Partition: reply.Partition, Dot: dot, Copies: reply.Copies})
 	}
 	return jobs, nil
-}
-
-// returnJobs requeues jobs that were leased to a worker that disconnected while waiting. If that
-// fails, they are requeued when their leases expire.
-func (s *Service) returnJobs(ctx context.Context, who social.Identity, jobs []leasedJob) {
-	ctx, cancel := context.WithTimeout(ctx, leaderWait)
-	defer cancel()
-	for _, given := range jobs {
-		j, err := s.record(consistency.Majority(ctx), who, given.ID)
-		if err == nil {
-			_ = s.moves.step(ctx, who.User, schema.JobPlace{State: social.JobLeased, Job: j.ID, Lease: given.Lease}, &j)
-		}
-	}
 }
 
 // ask sends a request to the leader of the queue. The request continues if ctx is canceled, so that

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -49,5 +50,44 @@ func claim(user string, j schema.JobRecord) store.Mutation {
 // drop removes the row of a place whose job is gone, or has another place.
 func (m moves) drop(ctx context.Context, user, queue string, p schema.JobPlace) error {
 	_, err := m.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{Key: p.Key(user, queue), Op: store.Remove}}})
+	return err
+}
+
+// takeBack undoes leases that no worker has been given, so that they count as no attempt. A lease may be on only one
+// disk, so that is enough here too. After a failure they expire.
+func (m moves) takeBack(ctx context.Context, user string, jobs ...leasedJob) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaderWait)
+	defer cancel()
+	ctx = store.WithSession(ctx, &store.Request{Durability: 1})
+	for _, given := range jobs {
+		_ = txn.RunSerial(ctx, user, func(tx context.Context) error { return m.undoLease(tx, user, given) })
+	}
+}
+
+// undoLease puts a job back into its place. Unlike a step, it leaves the job's status as it is if it can, because
+// the other side of a split may have finished the job meanwhile.
+func (m moves) undoLease(tx context.Context, user string, given leasedJob) error {
+	row, err := m.rows.Get(tx, schema.Job(user, given.ID))
+	if err != nil {
+		return err
+	}
+	j, err := schema.DecodeJob(given.ID, row)
+	if err != nil || j.State != social.JobWaiting {
+		return err
+	}
+	lease := schema.JobPlace{State: social.JobLeased, Job: j.ID, Lease: given.Lease}
+	ms := []store.Mutation{
+		{Key: lease.Key(user, j.Queue), Op: store.Remove, If: store.IfExists},
+		{Key: j.Place().Key(user, j.Queue), Op: store.Put},
+	}
+	if j.Keyed {
+		_, err = m.rows.Write(tx, store.Write{Mutations: append(ms, claim(user, j))})
+		if !errors.Is(err, store.ErrExists) {
+			return err
+		}
+		j.Keyed = false // another job has taken the key
+		ms = append(ms, schema.ChangedJob(user, j))
+	}
+	_, err = m.rows.Write(tx, store.Write{Mutations: ms})
 	return err
 }
