@@ -64,7 +64,7 @@ func (iamService) Shutdown() error                                   { return ni
 // requestTime is the timeout of a request, excluding the transfer of content.
 const requestTime = 30 * time.Second
 
-// begin returns the context of a request's reads and writes.
+// begin returns the context of a request's reads.
 func (g *Gateway) begin() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(g.ctx, requestTime)
 	return store.WithRequest(ctx, &store.Request{}), cancel

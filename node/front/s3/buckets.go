@@ -70,7 +70,7 @@ func (g *Gateway) CreateBucket(request context.Context, in *s3.CreateBucketInput
 		}
 		fields = append(fields, store.FieldValue{ID: schema.FieldBucketTags, Value: schema.EncodeTags(tags)})
 	}
-	ctx, cancel := g.begin()
+	ctx, cancel := g.beginWrite(request)
 	defer cancel()
 	return g.s3Error(g.cfg.Objects.CreateBucket(ctx, account.Access, *in.Bucket, fields), *in.Bucket, "")
 }
@@ -87,7 +87,7 @@ func (g *Gateway) DeleteBucket(request context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := g.begin()
+	ctx, cancel := g.beginWrite(request)
 	defer cancel()
 	return g.s3Error(g.cfg.Objects.DeleteBucket(ctx, b), name, "")
 }
@@ -98,7 +98,7 @@ func (g *Gateway) set(request context.Context, name string, field uint8, value [
 	if err != nil {
 		return err
 	}
-	ctx, cancel := g.begin()
+	ctx, cancel := g.beginWrite(request)
 	defer cancel()
 	return g.s3Error(g.cfg.Objects.SetBucket(ctx, b, field, value), name, "")
 }

@@ -12,7 +12,6 @@ import (
 
 	"grapevine/services/integrations/objects"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 // source returns the source object of a copy and its bucket, if they meet the request's conditions.
@@ -84,7 +83,7 @@ func (g *Gateway) copy(request context.Context, in s3response.CopyObjectInput) (
 			return o, err
 		}
 	}
-	ctx := store.WithRequest(g.ctx, &store.Request{})
+	ctx := g.writing(request)
 	if algorithm := string(in.ChecksumAlgorithm); algorithm != "" && algorithm != original.Checksum.Algorithm {
 		if o.Checksum, err = g.checksumOf(ctx, original, algorithm); err != nil {
 			return o, err

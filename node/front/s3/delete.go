@@ -40,7 +40,7 @@ func (g *Gateway) delete(request context.Context, name string, all ...*objects.D
 	if err != nil {
 		return err
 	}
-	ctx, cancel := g.begin()
+	ctx, cancel := g.beginWrite(request)
 	defer cancel()
 	return g.s3Error(g.cfg.Objects.Delete(ctx, b, all...), name, "")
 }

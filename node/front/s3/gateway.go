@@ -19,7 +19,6 @@ import (
 	"github.com/versity/versitygw/s3api/controllers"
 	"github.com/versity/versitygw/s3api/middlewares"
 	"github.com/versity/versitygw/s3err"
-	"golang.org/x/net/netutil"
 
 	"grapevine/node/front/gateway"
 	"grapevine/services/integrations/objects"
@@ -88,7 +87,7 @@ func (g *Gateway) noteUse(ctx fiber.Ctx) error {
 // Serve answers requests on a listener until Close is called, which closes it.
 func (g *Gateway) Serve(l net.Listener) error {
 	defer context.AfterFunc(g.ctx, func() { l.Close() })() // a shutdown misses a listener that is not being served yet
-	err := g.app.Listener(paced{netutil.LimitListener(l, g.cfg.MaxConnections)}, fiber.ListenConfig{DisableStartupMessage: true})
+	err := g.app.Listener(pace(l, g.cfg.MaxConnections), fiber.ListenConfig{DisableStartupMessage: true})
 	if err != nil && !errors.Is(err, net.ErrClosed) {
 		return fmt.Errorf("serving S3: %w", err)
 	}

@@ -84,7 +84,12 @@ func signUp(t *testing.T, n *node.Node, name string) (id string, key social.Acce
 type testGateway struct {
 	env  []string // for child processes
 	node *node.Node
+
+	address string
+	key     social.AccessKey // of the first account
 }
+
+const maxConnections = 64
 
 func newTestGateway(t *testing.T) *testGateway {
 	t.Helper()
@@ -98,7 +103,10 @@ func newTestGateway(t *testing.T) *testGateway {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := s3.New(s3.Config{Objects: stranger.Objects(), Visitors: stranger.Policy(), Log: slog.New(slog.NewTextHandler(t.Output(), nil)), MaxConnections: 64})
+	g := s3.New(s3.Config{
+		Objects: stranger.Objects(), Visitors: stranger.Policy(), MaxConnections: maxConnections,
+		Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
+	})
 	served := make(chan error)
 	go func() { served <- g.Serve(l) }()
 	t.Cleanup(func() {
@@ -112,7 +120,7 @@ func newTestGateway(t *testing.T) *testGateway {
 	return &testGateway{[]string{
 		"AWS_ACCESS_KEY_ID=" + ada.AccessKey, "AWS_SECRET_ACCESS_KEY=" + ada.SecretKey, "OTHER_ACCESS_KEY_ID=" + bob.AccessKey, "OTHER_SECRET_ACCESS_KEY=" + bob.SecretKey,
 		"AWS_ENDPOINT_URL=http://" + l.Addr().String(), "AWS_DEFAULT_REGION=" + s3.Region, "AWS_EC2_METADATA_DISABLED=true",
-	}, stranger}
+	}, stranger, l.Addr().String(), ada}
 }
 
 // run runs a program with the keys in its environment, where all S3 clients look for them.

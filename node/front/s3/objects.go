@@ -117,7 +117,7 @@ func (g *Gateway) PutObject(request context.Context, in s3response.PutObjectInpu
 	if err != nil {
 		return out, err
 	}
-	o, err = g.cfg.Objects.Put(store.WithRequest(g.ctx, &store.Request{}), b, o, body, maxObject, sum, may)
+	o, err = g.cfg.Objects.Put(g.writing(request), b, o, body, maxObject, sum, may)
 	if err != nil {
 		return out, g.s3Error(err, *in.Bucket, "")
 	}
@@ -271,7 +271,7 @@ func (g *Gateway) setObject(request context.Context, name, key, version string, 
 	if err != nil {
 		return err
 	}
-	ctx, cancel := g.begin()
+	ctx, cancel := g.beginWrite(request)
 	defer cancel()
 	return g.s3Error(g.cfg.Objects.SetObject(ctx, b, key, field), name, "")
 }

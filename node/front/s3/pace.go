@@ -7,6 +7,7 @@ import (
 
 	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/s3err"
+	"golang.org/x/net/netutil"
 )
 
 // stallTime is how long a client may go without sending or reading while the server waits for it.
@@ -14,7 +15,16 @@ const stallTime = time.Minute
 
 // paced closes connections whose clients stall. The HTTP server has timeouts only for whole
 // requests, which may be gigabytes long.
-type paced struct{ net.Listener }
+type paced struct {
+	net.Listener
+	sockets *lastAccepted
+}
+
+// pace returns a paced listener with a maximum number of open connections. Only one goroutine may accept them.
+func pace(l net.Listener, maxConnections int) net.Listener {
+	sockets := &lastAccepted{Listener: l}
+	return paced{netutil.LimitListener(sockets, maxConnections), sockets}
+}
 
 // Accept implements net.Listener.
 func (l paced) Accept() (net.Conn, error) {
@@ -22,13 +32,26 @@ func (l paced) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &pacedConn{Conn: c}, nil
+	return &pacedConn{Conn: c, socket: l.sockets.conn}, nil
+}
+
+// lastAccepted keeps the latest connection, which netutil.LimitListener hides.
+type lastAccepted struct {
+	net.Listener
+	conn net.Conn
+}
+
+// Accept implements net.Listener.
+func (l *lastAccepted) Accept() (_ net.Conn, err error) {
+	l.conn, err = l.Listener.Accept()
+	return l.conn, err
 }
 
 type pacedConn struct {
 	net.Conn
-	until atomic.Int64 // the earlier read deadline that the server has set, in nanoseconds; 0 for none
-	busy  atomic.Bool  // a request body is being read
+	socket net.Conn     // as it was accepted
+	until  atomic.Int64 // the earlier read deadline that the server has set, in nanoseconds; 0 for none
+	busy   atomic.Bool  // a request body is being read
 }
 
 // rejectTruncatedBodies makes it an error if a connection ends within a body. The HTTP server would

@@ -46,7 +46,7 @@ func (g *Gateway) CreateMultipartUpload(request context.Context, in s3response.C
 	if o.Tags, err = backend.ParseObjectTags(value(in.Tagging)); err != nil {
 		return out, err
 	}
-	ctx, cancel := g.begin()
+	ctx, cancel := g.beginWrite(request)
 	defer cancel()
 	out.UploadId, err = g.cfg.Objects.Begin(ctx, b, o)
 	return out, g.s3Error(err, *in.Bucket, "")
@@ -75,7 +75,7 @@ func (g *Gateway) putPart(request context.Context, name, key, id string, number 
 	if err != nil {
 		return social.Part{}, err
 	}
-	p, err := g.cfg.Objects.PutPart(store.WithRequest(g.ctx, &store.Request{}), b, u, number, body, maxObject, sum)
+	p, err := g.cfg.Objects.PutPart(g.writing(request), b, u, number, body, maxObject, sum)
 	return p, g.s3Error(err, name, id)
 }
 
@@ -140,7 +140,7 @@ func (g *Gateway) CompleteMultipartUpload(request context.Context, in *s3.Comple
 		}
 		return c, err
 	}
-	o, err := g.cfg.Objects.Complete(store.WithRequest(g.ctx, &store.Request{}), b, *in.Key, *in.UploadId, parts, sum, may)
+	o, err := g.cfg.Objects.Complete(g.writing(request), b, *in.Key, *in.UploadId, parts, sum, may)
 	if err != nil {
 		return out, "", g.s3Error(err, *in.Bucket, *in.UploadId)
 	}
@@ -162,7 +162,7 @@ func (g *Gateway) AbortMultipartUpload(request context.Context, in *s3.AbortMult
 	if !initiated.IsZero() && initiated.Unix() != u.Object.Modified.Unix() {
 		return s3err.GetPreconditionFailedErr(s3err.ConditionIfMatchInitiatedTime)
 	}
-	ctx, cancel := g.begin()
+	ctx, cancel := g.beginWrite(request)
 	defer cancel()
 	return g.s3Error(g.cfg.Objects.Abort(ctx, b, u), *in.Bucket, *in.UploadId)
 }

@@ -1,0 +1,6 @@
+package s3
+
+import "golang.org/x/sys/unix"
+
+// hungUp has the events of a socket whose peer has stopped sending.
+const hungUp = unix.POLLRDHUP | unix.POLLHUP
