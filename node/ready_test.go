@@ -1,9 +1,11 @@
 package node_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,8 +13,10 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/p2p"
 	"grapevine/services/discovery/search/text"
 	"grapevine/services/social"
+	"grapevine/store"
 	"grapevine/testnet/realnode"
 	"grapevine/testnet/simcluster"
 )
@@ -159,4 +163,29 @@ func TestSearchWorksWhenTheReadyLineIsPrinted(t *testing.T) {
 	if err := api.Ready(t.Context(), client.ReadyOptions{}); err != nil {
 		t.Error(err)
 	}
+}
+
+// eagerPeer is a transport on which a block arrives as soon as its handler is registered.
+type eagerPeer struct {
+	p2p.Transport
+	block []byte
+}
+
+func (p eagerPeer) Handle(protocol string, h p2p.Handler) {
+	if p.Transport.Handle(protocol, h); strings.Contains(protocol, "blocks/put") && !strings.Contains(protocol, "/7") {
+		_, _ = h(context.Background(), "node-a", p.block) // the test looks for it on the disk
+	}
+}
+
+func TestANodeTakesABlockThatArrivesBeforeItsStoreIsOpen(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 2, simcluster.LAN, func(s *simcluster.Simulation) {
+		block := []byte("early")
+		s.Crash(1)
+		s.Configure = func(_ *config.Config, deps *node.Deps) { deps.Transport = eagerPeer{deps.Transport, block} }
+		s.Start(1)
+		if !s.Nodes[1].Blocks.Has(store.BlockIDOf(block)) {
+			t.Error("the block was not stored")
+		}
+	})
 }
