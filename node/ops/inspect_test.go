@@ -10,7 +10,9 @@ import (
 	"testing"
 
 	"grapevine/node/client"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 	"grapevine/testnet/simcluster"
 )
 
@@ -237,6 +239,28 @@ func TestLoadReportsHotKeysWithoutRevealingBlocks(t *testing.T) {
 		for _, k := range l.Hot.Keys {
 			if strings.HasPrefix(k.Kind, "family") {
 				t.Errorf("tells %+v", k)
+			}
+		}
+	})
+}
+
+func TestExplainDoesNotShowThatAFollowWasRemoved(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		s.Converge()
+		never := s.ExplainedTo(bob, 2, "@bob:@ada")
+		s.Expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
+		s.Expect(http.StatusNoContent, 1, bob, "DELETE", "/v1/users/@bob/following/@ada", nil, nil)
+		s.Settle()
+		s.Converge()
+		rows, err := s.Nodes[2].Store().GetMany(s.T.Context(), []store.Key{schema.Following(bob.ID, ada.ID)})
+		if err != nil || rows[0].RemovedAt == 0 {
+			s.T.Fatalf("the removal has left no time: %v", err)
+		}
+		for _, e := range []client.Explanation{s.Explained(2, "@bob:@ada"), s.ExplainedTo(bob, 2, "@bob:@ada")} {
+			if len(e.Rows) > 0 || verdict(e) != verdict(never) {
+				t.Errorf("%+v, but without any follow it says %q", e, verdict(never))
 			}
 		}
 	})
