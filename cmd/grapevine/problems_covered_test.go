@@ -16,6 +16,7 @@ var codesOfProblems = map[string]finding.Code{
 	" are down or cut off":                      finding.NodeDown,
 	"no reachable node has a":                   finding.PartitionsLost,
 	"keeps one copy":                            finding.OneCopy,
+	"--min-copies is 1":                         finding.OneCopyConfirms,
 	"with only two nodes":                       finding.HalfUnreachable,
 	"reaches only half":                         finding.HalfUnreachable,
 	"it is probably cut off itself":             finding.CutOff,

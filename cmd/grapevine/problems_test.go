@@ -124,6 +124,9 @@ func membershipProblems() []problem {
 		{"keeps one copy", 4, func(s *simulatedSite) {
 			s.says("ring set --copies 1", "a lost disk loses it")
 		}, func(_ *simulatedSite, a advice) { a.run("ring set") }},
+		{"--min-copies is 1", 3, func(s *simulatedSite) {
+			s.says("config set --min-copies 1", "")
+		}, func(_ *simulatedSite, a advice) { a.run("config unset") }},
 		{"with only two nodes", 2, down(1), startAgain},
 		{"reaches only half", 4, down(2, 3), startAgain},
 		{"it is probably cut off itself", 5, func(s *simulatedSite) { s.Split() }, fixNetwork},

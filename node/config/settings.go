@@ -57,6 +57,9 @@ func (c Config) Common() []string {
 			out = append(out, f.name)
 		}
 	}
+	if c.MinCopies == 1 { // its default is not zero
+		out = append(out, "min-copies")
+	}
 	return out
 }
 

@@ -12,6 +12,7 @@ const (
 	TooFewZones           Code = "too_few_zones"
 	LoopbackAdvertised    Code = "loopback_advertised"
 	OneCopy               Code = "one_copy"
+	OneCopyConfirms       Code = "one_copy_confirms"
 	SettingsDiffer        Code = "settings_differ"
 	FederationUnreachable Code = "federation_unreachable"
 	FederationBlocked     Code = "federation_blocked"
@@ -62,6 +63,9 @@ func warningKinds() []Kind {
 	}, {
 		Code: OneCopy, Severity: warning, Check: CheckConfiguration,
 		Advice: "keep more with `grapevine ring set --copies 3 --secret-file FILE`",
+	}, {
+		Code: OneCopyConfirms, Severity: warning, Check: CheckConfiguration,
+		Advice: "run `grapevine config unset min-copies --secret-file FILE`, and start no node with --min-copies 1",
 	}, {
 		Code: SettingsDiffer, Severity: warning, Check: CheckSettings,
 		Advice: "set it on all nodes or none, restarting one at a time; `grapevine config print` with a node's " +

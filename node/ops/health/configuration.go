@@ -40,6 +40,19 @@ func (o review) oneCopy() []finding.Finding {
 	}
 }
 
+// oneCopyConfirms finds a minimum of one copy in a ring that would otherwise wait for two.
+func (o review) oneCopyConfirms() []finding.Finding {
+	members := o.where(func(v apitypes.NodeReport) bool { return InRing(v.Member) })
+	isSet := func(v apitypes.NodeReport) bool {
+		return v.Settings != nil && slices.Contains(v.Settings.Common, "min-copies")
+	}
+	if o.Ring.Copies == 1 || len(members) < 3 || !slices.ContainsFunc(o.Nodes, isSet) {
+		return nil
+	}
+	return []finding.Finding{finding.OneCopyConfirms.Found(
+		"--min-copies is 1: a node that is cut off confirms writes, which are lost with its disk")}
+}
+
 // loopbacks finds nodes that advertise a loopback address although others are on other machines. They often do not
 // answer, for that reason.
 func (o review) loopbacks() (found []finding.Finding) {
@@ -73,6 +86,7 @@ func SharedSettings() []SharedSetting {
 		{"webhook-allow-private", "whether a webhook can reach a private address depends on which node sends it"},
 		{"link-previews", "the others serve no link previews"},
 		{"backup-recipients", "the others write unencrypted backups"},
+		{"min-copies", "the others refuse writes that get no second copy"},
 		{"drain-seconds", "the others reject requests while they restart"},
 		{"otlp-endpoint", "traces are missing the work of the others"},
 		{"unsafe-faults", "it is only for testing network splits, and lets the operator cut these nodes off"},

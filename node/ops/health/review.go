@@ -20,7 +20,8 @@ func Review(overview apitypes.Overview) (found []apitypes.Finding) {
 	names := o.seen.names()
 	for _, f := range slices.Concat(
 		o.lowDisks(), o.certificates(), o.clocks(), o.links(), o.versions(), o.zones(), o.loopbacks(), o.oneCopy(),
-		o.mismatchedSettings(), o.unfitForPublic(), o.differentPublicURLs(), o.workOnHold(), o.backlogs(), o.unconfirmed(),
+		o.oneCopyConfirms(), o.mismatchedSettings(), o.unfitForPublic(), o.differentPublicURLs(), o.workOnHold(),
+		o.backlogs(), o.unconfirmed(),
 	) {
 		found = append(found, names.InFinding(f.OfCluster()))
 	}
