@@ -8,7 +8,7 @@ import (
 	"grapevine/store"
 )
 
-// A repost is a post without text. Each birth of the user's Reposted or PrivatelyReposted row for the original names it.
+// A repost is a post without text. The user's Reposted or PrivatelyReposted row for the original names it.
 
 // NewRepost returns the mutations that create the post of a repost, whose row has the key k. federates says whether
 // other servers may hear of it.
