@@ -50,7 +50,8 @@ func TestADuplicateRepostIsUndoneOnOtherServers(t *testing.T) {
 	layout{Nodes: 3, Copies: 3}.simulateNoMaster(t, func(m noMaster) {
 		m.federate()
 		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
-		post := m.Publish(0, ada, "hello", "", social.Public)
+		var post social.Post
+		m.Expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "hello"}, &post)
 		m.idle()
 		m.followedBy(ada, zoe)
 		m.idle()
@@ -59,7 +60,7 @@ func TestADuplicateRepostIsUndoneOnOtherServers(t *testing.T) {
 		m.Net.Cut(m.Nodes[0].Name, m.Nodes[2].Name)
 		for node := range 2 {
 			time.Sleep(10 * time.Second)
-			m.Transfer(http.StatusNoContent, node, ada, "PUT", "/v1/posts/"+post+"/repost?durability=1", nil)
+			m.Transfer(http.StatusNoContent, node, ada, "PUT", "/v1/posts/"+post.ID+"/repost?durability=1", nil)
 		}
 		m.Settle()
 		m.Net.Heal()
