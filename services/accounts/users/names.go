@@ -6,20 +6,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
-
-// abandonedAfter is how long a claim stays valid if its account does not get the name, for example
-// because a node crashed during a sign-up or a rename.
-const abandonedAfter = time.Minute
 
 // Other servers know an account by its address. So once a community has federated, a claim outlives a rename and
 // a deletion, and a former name leads to its account. maxFormerNames limits the names that one account keeps.
@@ -56,8 +52,22 @@ func (s *Service) claimant(ctx context.Context, name string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read name %s: %w", name, err)
 	}
-	first, _ := row.First()
-	return string(first.Value), nil
+	return s.winner(ctx, name, row)
+}
+
+// winner returns the id in the row of a name, or "" if there is no claim. Of several claims, the earliest wins whose
+// account has got the name. Fan-out soon ends the others.
+func (s *Service) winner(ctx context.Context, name string, row crdt.Row) (string, error) {
+	for {
+		first, _ := row.First()
+		if len(row.Births) < 2 {
+			return string(first.Value), nil
+		}
+		if isKept, err := lookup.KeepsClaim(ctx, s.rows, name, first, s.hasFederated(ctx)); err != nil || isKept {
+			return string(first.Value), err
+		}
+		row.Births = slices.DeleteFunc(slices.Clone(row.Births), func(b crdt.Birth) bool { return b.Dot == first.Dot })
+	}
 }
 
 // IDs returns the ids of the users who hold the names, "" for a name that nobody
@@ -77,8 +87,8 @@ func (s *Service) IDs(ctx context.Context, names []string) ([]string, error) {
 	}
 	ids := make([]string, len(names))
 	for i, row := range rows {
-		if first, ok := row.First(); ok {
-			ids[i] = string(first.Value)
+		if ids[i], err = s.winner(ctx, names[i], row); err != nil {
+			return nil, err
 		}
 	}
 	if s.hasFederated(ctx) {
@@ -219,7 +229,7 @@ func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutatio
 	}
 	first, _ := row.First()
 	holder := string(first.Value)
-	if s.now().Sub(first.Time.Time()) < abandonedAfter {
+	if s.now().Sub(first.Time.Time()) < lookup.ClaimLife {
 		return store.Receipt{}, taken(name)
 	}
 	if err := s.requireAbandoned(confirm, name, first); err != nil {
@@ -243,37 +253,12 @@ func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutatio
 }
 
 // requireAbandoned fails unless the rows that it reads show that the account of a claim does not have the name.
-// An account that is being deleted has not abandoned its claim: its credential is
-// kept until fan-out has released the name. Nor has a deleted one, if other servers may know it.
-// Nor has one that is missing from a restored slot: a lost disk may return with it.
 func (s *Service) requireAbandoned(ctx context.Context, name string, claim crdt.Birth) error {
-	holder := string(claim.Value)
-	account, err := s.rows.GetMany(ctx, []store.Key{
-		schema.User(holder), schema.Credential(holder), schema.FormerName(holder, name), schema.Departed(holder),
-		schema.Restored(schema.User(holder).Slot),
-	})
-	if err != nil {
-		return err
-	}
-	bears, err := holdsName(holder, name, account)
-	if err != nil {
-		return err
-	}
-	mayReturn := !account[0].Exists() && !account[3].Exists() && account[4].Time() > claim.Time
-	if bears || mayReturn || account[3].Exists() && s.hasFederated(ctx) {
+	isKept, err := lookup.KeepsClaim(ctx, s.rows, name, claim, s.hasFederated(ctx))
+	if err == nil && isKept {
 		return taken(name)
 	}
-	return nil
-}
-
-// holdsName reports whether an account has the name, or will release it by itself. account holds
-// the user row, the credential, and the former-name row for the name.
-func holdsName(user, name string, account []crdt.Row) (bool, error) {
-	if !account[0].Exists() || account[2].Exists() {
-		return account[1].Exists(), nil
-	}
-	u, err := schema.DecodeUser(user, account[0])
-	return u.Name() == name, err
+	return err
 }
 
 // release removes a claim for which no account was created. Other users' claims are kept.

@@ -9,15 +9,17 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
 // The two sides of a network split may let two accounts claim the same name. When the claims are
-// merged, the earliest wins, and every other account with that name gets a substitute. An account
-// may get its name after its claim was merged with an earlier one. So the name is also checked when
-// the account's credential changes, which happens whenever it gets a name.
+// merged, the earliest wins, and every other account with that name gets a substitute. A claim whose
+// account never got the name ends instead. An account may get its name after its claim was merged with an
+// earlier one. So the name is also checked when the account's credential changes, which happens whenever it
+// gets a name.
 
 // maxSubstitutes is the maximum number of replacements tried for a lost name.
 const maxSubstitutes = 16
@@ -34,7 +36,7 @@ func (d *derivation) claims(ctx context.Context, k store.Key, row crdt.Row) erro
 	first, _ := row.First()
 	for _, claim := range row.Births {
 		if user := string(claim.Value); user != string(first.Value) {
-			if err := d.replaceLostName(ctx, k.Sort, claim); err != nil {
+			if err := d.replaceLostName(ctx, k.Sort, claim, first); err != nil {
 				return err
 			}
 		}
@@ -60,7 +62,8 @@ func (d *derivation) checkName(ctx context.Context, user, name string) error {
 		return err
 	}
 	if claim, lost := lostClaim(row, user); lost {
-		return d.replaceLostName(ctx, name, claim)
+		first, _ := row.First()
+		return d.replaceLostName(ctx, name, claim, first)
 	}
 	return nil
 }
@@ -92,10 +95,31 @@ func (d *derivation) getFromMajority(k store.Key) (crdt.Row, error) {
 	return row, err
 }
 
-// replaceLostName renames a user who has lost the claim to a name, if the account still has
+// isAbandoned reports whether the account of a claim has not got the name, and never will.
+func (d *derivation) isAbandoned(name string, claim crdt.Birth) (bool, error) {
+	federated, err := d.hasFederated(d.reads)
+	federated = federated || err != nil // which keeps more claims
+	if isKept, err := lookup.KeepsClaim(d.reads, d.rows, name, claim, federated); err != nil || isKept {
+		return false, err
+	}
+	if d.now().Sub(claim.Time.Time()) < lookup.ClaimLife {
+		return false, errPostponed
+	}
+	if !d.isAllOnOwners(schema.User(string(claim.Value)).Slot) {
+		return false, errInDoubt
+	}
+	everyone := consistency.Everyone(d.reads)
+	isKept, err := lookup.KeepsClaim(everyone, d.rows, name, claim, federated)
+	if err == nil && !isKept && store.RequestOf(everyone).Missed() {
+		err = errInDoubt
+	}
+	return !isKept, err
+}
+
+// replaceLostName renames a user who has lost the claim to a name to the first, if the account still has
 // that name, and adds a notice. The notice's id is derived from the claim, so there is
 // only one.
-func (d *derivation) replaceLostName(ctx context.Context, name string, claim crdt.Birth) error {
+func (d *derivation) replaceLostName(ctx context.Context, name string, claim, first crdt.Birth) error {
 	user := string(claim.Value)
 	row, err := d.getFromMajority(schema.User(user))
 	if err != nil || !row.Exists() {
@@ -104,6 +128,11 @@ func (d *derivation) replaceLostName(ctx context.Context, name string, claim crd
 	u, err := schema.DecodeUser(user, row)
 	if err != nil || u.Name() != name {
 		return err
+	}
+	if isAbandoned, err := d.isAbandoned(name, first); err != nil {
+		return err
+	} else if isAbandoned {
+		return d.endClaims(ctx, name, []crdt.Birth{first}) // which has the remaining claims resolved again
 	}
 	substitute, err := d.substitute(ctx, name, user)
 	if err != nil {
