@@ -86,9 +86,10 @@ func (s *Service) ownAccount(ctx context.Context, who social.Identity, ref strin
 }
 
 // reauthenticate is like ownAccount, for operations that also require the password. It fails with
-// Forbidden, for the given field, if the password is wrong.
+// Forbidden, for the given field, if the password is wrong. It needs a majority of the owners, since the
+// other side of a split may have replaced the password.
 func (s *Service) reauthenticate(ctx context.Context, who social.Identity, ref, field, password string) (account, error) {
-	a, err := s.ownAccount(ctx, who, ref)
+	a, err := s.ownAccount(consistency.Confirming(ctx), who, ref)
 	if err != nil {
 		return a, err
 	}

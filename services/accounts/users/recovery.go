@@ -303,7 +303,7 @@ func (s *Service) Reset(ctx context.Context, code, password string) error {
 	if err := validatePassword("new_password", password); err != nil {
 		return err
 	}
-	a, p, err := s.openCode(ctx, code)
+	a, p, err := s.openCode(consistency.Confirming(ctx), code) // a majority, as in reauthenticate
 	if err == nil && p == purposeConfirm {
 		err = errNoCode
 	}

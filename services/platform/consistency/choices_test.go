@@ -14,8 +14,8 @@ import (
 var choices = map[string]int{
 	"consistency.Brief":           8,
 	"consistency.Confirm":         23,
-	"consistency.Confirming":      4,
-	"consistency.Everyone":        38,
+	"consistency.Confirming":      6,
+	"consistency.Everyone":        39,
 	"consistency.FromAll":         4,
 	"consistency.GetConfirmed":    16,
 	"consistency.Latest":          12,

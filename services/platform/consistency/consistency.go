@@ -33,7 +33,7 @@ func Brief(ctx context.Context) context.Context {
 	return store.WithSession(ctx, &store.Request{Brief: true})
 }
 
-// Confirming is like Majority, for a read that confirms an absence. One of two owners is enough.
+// Confirming is like Majority, for a read that confirms an absence or a password. One of two owners is enough.
 func Confirming(ctx context.Context) context.Context {
 	return store.WithSession(ctx, &store.Request{Consistency: store.Quorum, OneOfTwo: true})
 }
