@@ -190,12 +190,11 @@ func (s *Service) isFormerName(ctx context.Context, user, name string) (bool, er
 // Idempotency-Key of the sign-up.
 //
 // An address that other servers may have seen must not be lost to a claim from the other side of a split. So in a
-// community that has federated, only the side with a majority of the name's owners can claim it.
+// community that has federated, a claim is confirmed by a majority of the name's owners.
 func (s *Service) claim(ctx context.Context, name, user, key string) (store.Receipt, error) {
+	client := store.RequestOf(ctx)
 	if s.hasFederated(ctx) {
-		if _, err := s.rows.GetMany(consistency.Majority(ctx), []store.Key{schema.Name(name)}); err != nil {
-			return store.Receipt{}, err
-		}
+		ctx = store.WithSession(ctx, &store.Request{Consistency: store.Strong, ID: client.Name()})
 	}
 	m := store.Mutation{Key: schema.Name(name), Op: store.Put, If: store.IfAbsent, Value: []byte(user)}
 	if key != "" {
@@ -206,6 +205,7 @@ func (s *Service) claim(ctx context.Context, name, user, key string) (store.Rece
 		m.If = store.Always
 		claimed, err = s.takeOver(ctx, name, m)
 	}
+	client.Record(claimed)
 	if errors.Is(err, store.ErrOneCopy) {
 		// Otherwise a retry would find the name taken. The release needs no more copies than the claim has.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)

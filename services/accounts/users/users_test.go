@@ -268,11 +268,11 @@ func TestANameIsNotTakenFromAnAccountThatMayBeOnAnUnreachableNode(t *testing.T) 
 // minority is the side of a split that has no majority of any owners.
 type minority struct{ store.Rows }
 
-func (m minority) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
-	if r := store.RequestOf(ctx); r != nil && r.Consistency == store.Quorum {
-		return nil, store.ErrUnavailable
+func (m minority) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
+	if store.RequestOf(ctx).IsStrong() {
+		return store.Receipt{}, store.ErrUnavailable
 	}
-	return m.Rows.GetMany(ctx, ks)
+	return m.Rows.Write(ctx, w)
 }
 
 func TestAnAddressIsClaimedOnlyOnOneSideOfASplit(t *testing.T) {
