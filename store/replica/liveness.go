@@ -64,7 +64,7 @@ func (nw *network) FailureIsFresh() bool { return nw.StableFor() < retryTime || 
 // outages remembers when peers that have returned were unreachable, by the monotonic clock.
 type outages struct {
 	mu   sync.Mutex
-	lost map[p2p.NodeID]time.Time // since when, for those that have not returned
+	lost map[p2p.NodeID]time.Time // since when; zero for those that are reachable, and absent for those that never were
 	past []outage                 // oldest first
 	last time.Time                // when a peer was last lost, or returned
 }
@@ -79,12 +79,23 @@ func (o *outages) note(peer p2p.NodeID, isReachable bool) {
 	if o.lost == nil {
 		o.lost = map[p2p.NodeID]time.Time{}
 	}
-	if began, wasLost := o.lost[peer]; !isReachable {
+	switch began, isKnown := o.lost[peer]; {
+	case !isReachable && isKnown && began.IsZero():
 		o.lost[peer], o.last = time.Now(), time.Now()
-	} else if wasLost {
-		o.last = time.Now()
-		delete(o.lost, peer)
+	case isReachable && !began.IsZero():
+		o.lost[peer], o.last = time.Time{}, time.Now()
 		o.past = append(o.past[max(len(o.past)-maxOutages+1, 0):], outage{began, time.Now()})
+	case isReachable:
+		o.lost[peer] = time.Time{}
+	}
+}
+
+// noteOutages records which members have been lost, or have returned.
+func (nw *network) noteOutages() {
+	if place := nw.placement.Load(); place != nil {
+		for _, m := range place.ring.View().Members() {
+			nw.outages.note(m.Node, nw.alive(m.Node))
+		}
 	}
 }
 
@@ -94,6 +105,7 @@ const settleTime = 2 * time.Second
 
 // isSettled reports whether no peer was lost or has returned within settleTime.
 func (nw *network) isSettled() bool {
+	nw.noteOutages() // runWatch may not have run since
 	nw.outages.mu.Lock()
 	defer nw.outages.mu.Unlock()
 	return time.Since(nw.outages.last) >= settleTime
@@ -175,7 +187,6 @@ func (nw *network) runWatch(recount func()) {
 			}
 			if was != is {
 				nw.livenessChanges.Add(1)
-				nw.outages.note(m.Node, is)
 			}
 			if was && !is {
 				nw.peerLost.Store(int64(time.Since(nw.started)))
@@ -187,6 +198,7 @@ func (nw *network) runWatch(recount func()) {
 				nw.links.Watch(m.Node)
 			}
 		}
+		nw.noteOutages()
 		recount()
 		select {
 		case <-updates:
