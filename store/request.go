@@ -221,6 +221,9 @@ func (r *Request) Began(now uint64) uint64 {
 	return r.began.Load() - 1
 }
 
+// BeginAgain makes the following reads as fresh as those of a call that begins now.
+func (r *Request) BeginAgain() { r.began.Store(0) }
+
 // Name returns the request's id, "" for a nil Request.
 func (r *Request) Name() string {
 	if r == nil {

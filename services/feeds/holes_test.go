@@ -1,13 +1,16 @@
 package feeds_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/p2p/simnet"
 	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 )
@@ -156,4 +159,49 @@ func TestOneOfTwoNodesStillSaysWhatDoesNotExist(t *testing.T) {
 		s.Settle()
 		s.Expect(http.StatusNotFound, 0, nil, "GET", "/v1/users/@nobody", nil, nil)
 	})
+}
+
+func TestANodeThatIsCutOffDoesNotContinueAPageOfTheOthers(t *testing.T) {
+	simcluster.WithCommunity(t, 3, func(s *simcluster.Simulation) {
+		eve := s.SignUp(1, "eve")
+		s.Split()
+		s.Post(1, eve, "1")
+		path := "/api/v1/timelines/public?max_id=" + s.Post(1, eve, "2")
+		s.Settle()
+		s.Equal("1", len(s.AppSees(1, nil, path)))
+		s.Expect(http.StatusServiceUnavailable, 0, nil, "GET", path, nil, nil)
+	})
+}
+
+func TestAPageThatWaitsThroughAFailureDoesNotUseTheCacheOfTheFailedNode(t *testing.T) {
+	for after := range 8 {
+		t.Run(fmt.Sprint("crash after ", 5*after, " ms"), func(t *testing.T) {
+			t.Parallel()
+			link := simnet.Options{Seed: 7, MinDelay: 5 * time.Millisecond, MaxDelay: 5 * time.Millisecond}
+			simcluster.Simulate(t, 5, link, func(s *simcluster.Simulation) {
+				reader, near, far, _ := splitScene(s)
+				source := leaderOf(s, far)
+				other := 1 + source%4
+				s.Post(other, far, "old")
+				s.Post(0, near, "old")
+				s.Expect(http.StatusOK, 0, reader, "GET", "/v1/timelines/home", nil, nil)
+				s.Settle()
+				s.Post(0, near, "new, so that the page waits")
+				var page social.Page[social.Post]
+				var reading sync.WaitGroup
+				reading.Go(func() { s.Do(0, reader, "GET", "/v1/timelines/home", nil, &page) })
+				time.Sleep(time.Duration(5*after) * time.Millisecond)
+				s.Crash(source)
+				earlier, later := s.Post(other, far, "earlier"), s.Post(0, near, "later")
+				s.Do(0, nil, "GET", "/v1/users/"+near.ID+"/posts", nil, nil) // raises the watermark above both
+				reading.Wait()
+				has := func(id string) bool {
+					return slices.ContainsFunc(page.Items, func(p social.Post) bool { return p.ID == id })
+				}
+				if has(later) && !has(earlier) && !page.Partial {
+					t.Error("the page has passed a post")
+				}
+			})
+		})
+	}
 }

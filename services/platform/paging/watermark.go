@@ -65,7 +65,8 @@ func (p Polled) AwaitCursor(ctx context.Context, cursor string) bool {
 }
 
 // BelowWatermark returns what scan does, which is like Timeline.Scan, without the items above the list's watermark.
-// It tells the request if a split may hide items below those. It only affects the requests of clients.
+// It tells the request if a split may hide items below those, or below the cursor of an older page. It only affects
+// the requests of clients.
 func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, after string, older bool, limit int,
 	scan func(after string, limit int) ([]T, error)) ([]T, error) {
 	r := store.RequestOf(ctx)
@@ -73,10 +74,14 @@ func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, a
 		return scan(after, limit)
 	}
 	holes := WatchHoles(ctx, p.Watermarks)
-	found, err := belowWatermark(ctx, p, idOf, after, older, limit, scan)
+	found, err := belowWatermark(ctx, p, idOf, after, older, limit, func(after string, limit int) ([]T, error) {
+		r.BeginAgain() // the watermark may have left out a source that has failed since the request began
+		return scan(after, limit)
+	})
 	bound := holes.splitFrom()
 	isAbove := func(item T) bool { return idOf(item) >= bound }
-	if bound != "" && !fault.PassHoles.IsOn() && slices.ContainsFunc(found, isAbove) {
+	isBelowShown := older && after > bound && !social.TimeOf(after).After(p.Watermarks.Now()) // by an earlier page
+	if bound != "" && !fault.PassHoles.IsOn() && (isBelowShown || slices.ContainsFunc(found, isAbove)) {
 		r.NoteLate()
 	}
 	return found, err

@@ -58,6 +58,8 @@ func (c *Community) poll(ctx context.Context, p *poller, node string) error {
 			top = cmp.Or(got.Prev, got.Items[0].ID)
 		}
 		switch {
+		case got.Partial && !upwards && query.Has("cursor"): // the cursor of the first page does not go back for these
+			return nil
 		case len(got.Items) < pageSize, p.bound == "cursor" && got.Next == "":
 			p.newest = cmp.Or(top, p.newest)
 			return nil

@@ -122,6 +122,7 @@ func (i *item) postID() string { return cmp.Or(i.Post, i.Status, i).ID }
 type page struct {
 	Items      []item
 	Next, Prev string
+	Partial    bool
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
