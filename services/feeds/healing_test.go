@@ -10,7 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/node"
 	"grapevine/node/client"
+	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/testnet/simcluster"
 )
@@ -184,6 +186,30 @@ func TestListsAreServedOnceTheOtherSideIsForgotten(t *testing.T) {
 			w.Succeeds(w.Operator().Forget(w.T.Context(), n, client.RemovalOptions{}))
 		}
 		w.awaitLists(0, 15*time.Second, nil)
+	})
+}
+
+// withoutDerived is the transport of a node of 0.7.0, which does not say how far its fan-out is.
+type withoutDerived struct{ p2p.Transport }
+
+func (t withoutDerived) Handle(protocol string, h p2p.Handler) {
+	if !strings.Contains(protocol, "replica/derived") {
+		t.Transport.Handle(protocol, h)
+	}
+}
+
+func TestListsAreServedAfterASplitFromNodesOfThePreviousRelease(t *testing.T) {
+	withTwoSides(t, func(w *twoSides) {
+		w.Configure = func(_ *config.Config, deps *node.Deps) { deps.Transport = withoutDerived{deps.Transport} }
+		for i := 2; i < 5; i++ {
+			w.Crash(i)
+			w.Start(i)
+			w.Settle()
+		}
+		w.split()
+		hidden := w.hide(3)
+		w.Net.Heal()
+		w.awaitLists(0, 10*time.Second, hidden)
 	})
 }
 
