@@ -78,7 +78,9 @@ func (t timeline) mayMiss(dated, confirmed time.Time) bool {
 		isRemoval := slices.Contains([]string{Replace, Forget, Leave}, p.kind)
 		mayBeReplaced = mayBeReplaced || isRemoval || !isOver || p.to.Sub(p.from) > replaceAfter-settleTime
 	}
-	return unreachable >= 2 && mayBeReplaced // only nodes that were replaced or forgotten may have had it
+	// A node that is gone from the ring no longer counts as unreachable. It may have had the post, or be missing from
+	// a majority that fan-out needs.
+	return unreachable >= 2 && mayBeReplaced
 }
 
 // mayMiss is readers.Config.MayMiss.
