@@ -3,6 +3,7 @@
 package clock
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -66,6 +67,8 @@ type state struct {
 	outvoted bool
 	// disputed means that it is one node's word against another's: one peer answered, and nothing confirms either.
 	disputed bool
+	// tiedBy is how far the time is then ahead of that peer's clock, if they disagree and a third node can settle it.
+	tiedBy time.Duration
 }
 
 // trust says how well a node knows the time.
@@ -138,9 +141,9 @@ func (s *state) isOff() bool { return s.offset().Abs() > MaxSkew }
 func (c *Clock) Problem() *apitypes.HealthProblem {
 	var f finding.Finding
 	switch s := c.state.Load(); {
-	case s.isOff() && s.outvoted && s.disputed:
+	case s.tiedBy != 0, s.isOff() && s.outvoted && s.disputed:
 		f = finding.ClockDisputed.Found("the node's clock is %s the other node's, and either may be wrong",
-			describe(s.offset()))
+			describe(cmp.Or(s.tiedBy, s.offset())))
 	case s.isOff() && s.outvoted:
 		f = finding.ClockWrong.Found("the node's clock is %s the clocks of most other nodes", describe(s.offset()))
 	case s.isOff():

@@ -26,6 +26,11 @@ type node struct {
 
 // cluster starts nodes in turn, with system clocks that are ahead by skews. Each has saved the true time.
 func cluster(t *testing.T, skews ...time.Duration) (*simnet.Network, []*node) {
+	return partOfCluster(t, len(skews), skews...)
+}
+
+// partOfCluster is like cluster, for a ring whose other nodes are down.
+func partOfCluster(t *testing.T, nodes int, skews ...time.Duration) (*simnet.Network, []*node) {
 	net, all := simnet.New(simnet.Options{Seed: 1, MaxDelay: 2 * time.Millisecond}), make([]*node, len(skews))
 	var running sync.WaitGroup
 	t.Cleanup(func() { running.Wait(); net.Close() })
@@ -36,7 +41,7 @@ func cluster(t *testing.T, skews ...time.Duration) (*simnet.Network, []*node) {
 			Transport: link.Transport(), Members: link.Members(), Log: slog.New(slog.DiscardHandler), Saved: time.Now(), Save: func(time.Time) error { return nil },
 			System: func() time.Time { return time.Now().Add(time.Duration(n.skew.Load())) },
 		})
-		running.Go(func() { n.Run(t.Context(), func() int { return len(skews) }) })
+		running.Go(func() { n.Run(t.Context(), func() int { return nodes }) })
 		all[i] = n
 	}
 	return net, all
@@ -77,6 +82,28 @@ func TestTheWrongClockMayBeTheFirstToStart(t *testing.T) {
 		all[1].expect(t, 0, "")
 		time.Sleep(3 * time.Second)
 		all[0].expect(t, 0, apitypes.HealthFailing)
+	})
+}
+
+func TestAWrongClockThatStartsFirstDoesNotRuleWhileOthersAreStillDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, all := partOfCluster(t, 5, time.Hour, 0)
+		time.Sleep(3 * time.Second)
+		for _, n := range all {
+			n.expect(t, time.Hour, apitypes.HealthFailing)
+		}
+		all[0].skew.Store(0)
+		time.Sleep(3 * time.Second)
+		for _, n := range all {
+			n.expect(t, 0, "")
+		}
+	})
+	synctest.Test(t, func(t *testing.T) {
+		_, all := partOfCluster(t, 7, time.Hour, 0, 0)
+		time.Sleep(3 * time.Second)
+		for i, severity := range []string{apitypes.HealthFailing, "", ""} {
+			all[i].expect(t, 0, severity)
+		}
 	})
 }
 

@@ -137,8 +137,7 @@ func (c *Clock) compare(ctx context.Context, nodes int, announce bool) (changed 
 	voters := c.voters()
 	peers := c.ask(ctx, voters, announce)
 	s, up := *c.state.Load(), c.uptime()
-	isUnanimous := len(peers) > 0 && agreeing(peers, s.system) == len(peers)
-	if isUnanimous {
+	if len(peers) > 0 && agreeing(peers, s.system) == len(peers) {
 		s.ignoreUntil = 0 // a jump to the time of all others is a correction
 	}
 	all := peers
@@ -151,8 +150,8 @@ func (c *Clock) compare(ctx context.Context, nodes int, announce bool) (changed 
 	majority := min(max(nodes, len(voters)), maxVoters)/2 + 1
 	isConfirmed := slices.ContainsFunc(all, func(of sample) bool { return of.trust == confirmed })
 	quorum := majority
-	if isUnanimous && !isConfirmed && s.isOff() { // a time that no majority has confirmed yields to clocks that agree
-		quorum = min(majority, len(all))
+	if len(peers) > 0 && !isConfirmed { // a time that no majority has confirmed yields to most of those that answer
+		quorum = min(majority, len(all)/2+1)
 	}
 	origin := s.corrected(all, quorum)
 	back := s.origin.Sub(origin)
@@ -164,6 +163,9 @@ func (c *Clock) compare(ctx context.Context, nodes int, announce bool) (changed 
 	sound := slices.DeleteFunc(slices.Clone(peers), func(p sample) bool { return p.isOff })
 	s.origin, s.outvoted = origin, 2*agreeing(sound, origin) > len(peers)
 	s.disputed = len(peers) == 1 && !isConfirmed && !c.precedesSaved(s.system)
+	if s.tiedBy = 0; s.disputed && nodes > 2 && !peers[0].wentBack && !peers[0].vote.agrees(origin) {
+		s.tiedBy = origin.Sub(peers[0].vote.earliest)
+	}
 	switch {
 	case agreeing(all, origin) >= max(majority, 2):
 		s.trust = confirmed
