@@ -113,6 +113,23 @@ func TestAnEarlierApprovalLosesToWhateverEndsItOnTheOtherSide(t *testing.T) {
 	}
 }
 
+func TestARepeatedApprovalWinsOverAnEarlierRemovalOnTheOtherSide(t *testing.T) {
+	inHalves(t, func(s *simcluster.Simulation) {
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(0, "bob")
+		s.Expect(http.StatusOK, 0, bob, "PATCH", "/v1/users/me", map[string]bool{"locked": true}, nil)
+		s.Settle()
+		act(s, 0, ada, "PUT", "/v1/users/me/following/"+bob.ID)
+		act(s, 0, bob, "PUT", "/v1/users/me/follow-requests/"+ada.ID)
+		heal := splitInHalves(s)
+		act(s, 0, bob, "DELETE", "/v1/users/me/followers/"+ada.ID)
+		act(s, 2, bob, "PUT", "/v1/users/me/follow-requests/"+ada.ID)
+		heal()
+		for node := range s.Nodes {
+			s.Lists(node, bob, "/v1/users/me/followers", "ada")
+		}
+	})
+}
+
 func TestALiftedBlockEndsAFollowThatItNeverSawAndLeavesNoTraceInThePublicFeed(t *testing.T) {
 	inHalves(t, func(s *simcluster.Simulation) {
 		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(0, "bob"), s.SignUp(0, "eve")

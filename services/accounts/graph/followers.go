@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -25,17 +26,20 @@ func (s *Service) Approve(ctx context.Context, who social.Identity, ref, other s
 	if err != nil {
 		return err
 	}
-	err = s.removeOthersRow(ctx,
-		store.Mutation{Key: schema.Applied(id, who.User), Op: store.Remove, If: store.IfExists},
-		store.Mutation{Key: schema.Following(id, who.User), Op: store.Put, Value: schema.Approved})
+	request := store.Mutation{Key: schema.Applied(id, who.User), Op: store.Remove, If: store.IfExists}
+	follow := store.Mutation{Key: schema.Following(id, who.User), Op: store.Put, Value: schema.Approved}
+	err = s.removeOthersRow(ctx, request, follow)
 	if !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
-	rows, err := s.between(ctx, schema.Following(id, who.User))
-	if err == nil && !rows[0].Exists() {
-		err = social.Errorf(social.NotFound, "%.40q has not requested to follow you", other)
+	rows, err := s.between(ctx, follow.Key)
+	if err != nil {
+		return err
 	}
-	return err
+	if !rows[0].Exists() {
+		return social.Errorf(social.NotFound, "%.40q has not requested to follow you", other)
+	}
+	return txn.Reaffirm(ctx, s.rows, follow)
 }
 
 // Decline rejects a request to follow the authenticated user, whom ref must name. The requester is

@@ -24,10 +24,15 @@ func Affirm(ctx context.Context, rows store.Rows, put store.Mutation, further ..
 	if !errors.Is(err, store.ErrExists) {
 		return err == nil, err
 	}
+	return false, Reaffirm(ctx, rows, put)
+}
+
+// Reaffirm is Affirm for a row that must not be created.
+func Reaffirm(ctx context.Context, rows store.Rows, put store.Mutation) error {
 	if user, _, _ := schema.Split(put.Key); social.IsRemote(user) {
-		return false, nil
+		return nil
 	}
-	return false, transact.Run(ctx, put.Key.Slot, func(tx context.Context) error {
+	return transact.Run(ctx, put.Key.Slot, func(tx context.Context) error {
 		found, err := rows.GetMany(tx, []store.Key{put.Key})
 		if err != nil || !found[0].Exists() { // a removal since then comes after this request
 			return err
