@@ -145,7 +145,7 @@ func (n *Node) startJobs() *jobs.Broker {
 		},
 		Now: n.deps.Now, Logger: n.log, Metrics: n.metrics, Outcome: n.watchReader("watch_job_broker"),
 	})
-	n.deps.Transport.Handle(protoJobs, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
+	n.store.Links().Handle(protoJobs, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		select {
 		case <-n.store.Serving():
 			return broker.Answer(ctx, request)
@@ -188,7 +188,7 @@ func (b *jobNodes) away(id p2p.NodeID) int {
 
 // Ask implements jobs.Nodes.
 func (b *jobNodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
-	return b.deps.Transport.Call(ctx, p2p.NodeID(node), protoJobs, request)
+	return b.store.Links().Call(ctx, p2p.NodeID(node), protoJobs, request)
 }
 
 // startFiles starts maintenance of the files whose blocks this node stores, and returns the service

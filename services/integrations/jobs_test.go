@@ -321,6 +321,27 @@ func refusesElsewhere(s *simcluster.Simulation, worker *simcluster.Account) {
 	}
 }
 
+func TestANodeLeasesJobsAlthoughItsLinkToTheLeaderIsBroken(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		eve := s.SignUp(0, "eve")
+		partition := s.Nodes[0].Store().Ring().PartitionOf(schema.User(eve.ID).Slot)
+		leader := slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Store().Leads(partition) })
+		for node := range s.Nodes {
+			if node == leader {
+				continue
+			}
+			s.Expect(http.StatusCreated, leader, eve, "POST", "/v1/queues/q/jobs", map[string]int{"payload": 1}, nil)
+			s.Net.Cut(s.Nodes[leader].Name, s.Nodes[node].Name)
+			s.Settle()
+			var leased social.Page[social.LeasedJob]
+			s.Expect(http.StatusOK, node, eve, "POST", "/v1/queues/q/lease", map[string]int{"seconds": 600}, &leased)
+			s.Equal("1", len(leased.Items))
+			s.Net.Heal()
+		}
+	})
+}
+
 func TestALeaseThatGetsNoSecondCopyIsNoAttempt(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {

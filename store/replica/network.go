@@ -80,6 +80,9 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+// Links returns the transport that goes around failed links, for calls that only one node can answer.
+func (nw *network) Links() p2p.Transport { return nw.links }
+
 // call sends a CBOR request and decodes the reply into out.
 func (nw *network) call(ctx context.Context, to p2p.NodeID, protocol string, in, out any) error {
 	request, err := cbor.Marshal(in)
