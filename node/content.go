@@ -165,10 +165,11 @@ func (n *Node) enablePreviews(ctx context.Context) error {
 // S3Front is implemented by node/front/s3. The main package passes it in, because its library is a
 // fifth of the program, which every test of a whole node would otherwise have to link.
 type S3Front interface {
-	// Serve answers S3 clients until ctx ends. It calls noteUse for each request.
+	// Serve answers S3 clients until ctx ends. It calls admit for each request, which returns why the node
+	// refuses it, or "".
 	Serve(
 		ctx context.Context, l net.Listener, maxConnections int,
-		objects *objects.Service, visitors *policy.Service, noteUse func(), log *slog.Logger,
+		objects *objects.Service, visitors *policy.Service, admit func() string, log *slog.Logger,
 	) error
 	// IsPublic reports whether its ACL or its bucket's policy lets anyone read an object.
 	IsPublic(social.Bucket, social.Object) bool

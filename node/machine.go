@@ -246,7 +246,11 @@ func (m *Machine) serveS3(cfg config.Config) (err error) {
 		return errors.New("--s3: this program has no S3 server; pass node.WithS3 to node.New")
 	}
 	m.parts.add("S3", until(func(ctx context.Context) {
-		err := m.deps.S3.Serve(ctx, m.s3, cfg.MaxInFlight, m.objects, m.policy, m.store.NoteUse, m.log)
+		admit := func() string {
+			m.store.NoteUse() // so that background work yields
+			return m.whyClosed()
+		}
+		err := m.deps.S3.Serve(ctx, m.s3, cfg.MaxInFlight, m.objects, m.policy, admit, m.log)
 		if err != nil {
 			m.log.Error("the S3 server stopped", "error", err)
 		}

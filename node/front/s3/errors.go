@@ -60,10 +60,14 @@ func (g *Gateway) s3Error(err error, bucket, upload string) error {
 	case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrUncertain), errors.Is(err, store.ErrDurability),
 		errors.Is(err, context.DeadlineExceeded):
 		g.cfg.Log.Info("an S3 request failed and should be retried", "error", err)
-		return s3err.APIError{Code: "ServiceUnavailable", Description: "The data cannot be reached now. Please try again.", HTTPStatusCode: http.StatusServiceUnavailable}
+		return unavailable("The data cannot be reached now. Please try again.")
 	}
 	g.cfg.Log.Error("an S3 request failed", "bucket", bucket, "error", err)
 	return s3err.GetAPIError(s3err.ErrInternalError)
+}
+
+func unavailable(why string) s3err.APIError {
+	return s3err.APIError{Code: "ServiceUnavailable", Description: why, HTTPStatusCode: http.StatusServiceUnavailable}
 }
 
 // invalid returns the error for an invalid value in a request.

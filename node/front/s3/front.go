@@ -16,9 +16,9 @@ type Front struct{}
 // Serve runs a Gateway until ctx ends or the listener fails.
 func (Front) Serve(
 	ctx context.Context, l net.Listener, maxConnections int,
-	objects *objects.Service, visitors *community.Service, noteUse func(), log *slog.Logger,
+	objects *objects.Service, visitors *community.Service, admit func() string, log *slog.Logger,
 ) error {
-	g := New(Config{Objects: objects, Visitors: visitors, Log: log, MaxConnections: maxConnections, NoteUse: noteUse})
+	g := New(Config{Objects: objects, Visitors: visitors, Log: log, MaxConnections: maxConnections, Admit: admit})
 	served := make(chan error, 1)
 	go func() { served <- g.Serve(l) }()
 	select {

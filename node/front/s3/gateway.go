@@ -39,8 +39,8 @@ type Config struct {
 	Log      *slog.Logger
 	// MaxConnections is the maximum number of open connections; further ones wait.
 	MaxConnections int
-	// NoteUse, if not nil, is called for each request, so that background work yields.
-	NoteUse func()
+	// Admit, if not nil, is called for each request. It returns why the node refuses it, or "".
+	Admit func() string
 }
 
 // Gateway serves S3.
@@ -65,7 +65,7 @@ func New(cfg Config) *Gateway {
 	g.app.Use(sayWhenToRetry, recover.New(), rejectTruncatedBodies, g.keepPrivate, g.serveNoActivities)
 	g.app.Use(middlewares.DrainRequestBody())
 	g.app.Use(middlewares.RequestIDs(), middlewares.SetDefaultValues(g.root, Region, false))
-	g.app.Use(g.noteUse, controllers.WrapMiddleware(decodePath, nil, nil), g.router())
+	g.app.Use(g.admit, controllers.WrapMiddleware(decodePath, nil, nil), g.router())
 	return g
 }
 
@@ -77,9 +77,12 @@ func sayWhenToRetry(ctx fiber.Ctx) error {
 	return err
 }
 
-func (g *Gateway) noteUse(ctx fiber.Ctx) error {
-	if g.cfg.NoteUse != nil {
-		g.cfg.NoteUse()
+// admit comes before the check of a signature, which blames the client if this node's clock is wrong.
+func (g *Gateway) admit(ctx fiber.Ctx) error {
+	if g.cfg.Admit != nil {
+		if why := g.cfg.Admit(); why != "" {
+			return refuse(ctx, unavailable(why))
+		}
 	}
 	return ctx.Next()
 }
@@ -112,6 +115,10 @@ func (g *Gateway) failed(ctx fiber.Ctx, err error) error {
 	} else {
 		g.cfg.Log.Error("an S3 request failed", "method", ctx.Method(), "path", ctx.Path(), "error", err)
 	}
+	return refuse(ctx, answer)
+}
+
+func refuse(ctx fiber.Ctx, answer s3err.APIError) error {
 	ctx.Response().Header.SetContentType(fiber.MIMEApplicationXML)
 	return ctx.Status(answer.HTTPStatusCode).Send(answer.XMLBody("", ""))
 }

@@ -2,9 +2,12 @@ package s3_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -25,6 +28,7 @@ import (
 	"grapevine/store/blocks"
 	"grapevine/store/memdb"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 // cluster starts five nodes in memory, so that for any row, two nodes have no copy.
@@ -149,5 +153,34 @@ func TestServeReturnsIfTheGatewayWasClosedBeforeItBegan(t *testing.T) {
 	timeout := time.AfterFunc(20*time.Second, func() { l.Close() })
 	if err := g.Serve(l); err != nil || !timeout.Stop() {
 		t.Fatalf("Serve went on after Close: %v", err)
+	}
+}
+
+type publicCommunity struct{ s3.Visitors }
+
+func (publicCommunity) MembersOnly() bool { return false }
+
+func TestANodeThatDoesNotServeSaysWhyBeforeItChecksASignature(t *testing.T) {
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const why = "its clock is wrong"
+	g := s3.New(s3.Config{
+		Visitors: publicCommunity{}, Log: slog.New(slog.DiscardHandler), MaxConnections: 1,
+		Admit: func() string { return why },
+	})
+	served := make(chan error)
+	go func() { served <- g.Serve(l) }()
+	request := testenv.Must(http.NewRequestWithContext(t.Context(), "GET", "http://"+l.Addr().String()+"/a/b", nil))
+	request.Close = true
+	reply := testenv.Must(http.DefaultClient.Do(request))
+	body := string(testenv.Must(io.ReadAll(reply.Body)))
+	asksToRetry := reply.StatusCode == http.StatusServiceUnavailable && reply.Header.Get("Retry-After") != ""
+	if !asksToRetry || !strings.Contains(body, why) {
+		t.Errorf("got %s with %v: %s", reply.Status, reply.Header, body)
+	}
+	if err := errors.Join(reply.Body.Close(), g.Close(), <-served); err != nil {
+		t.Error(err)
 	}
 }
