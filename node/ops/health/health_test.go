@@ -231,6 +231,19 @@ func TestASplitIsOneProblemOnBothSides(t *testing.T) {
 	}
 }
 
+func TestTwoNodesThatAreDownAreSaidToHoldUpMastodonApps(t *testing.T) {
+	t.Parallel()
+	s := cluster(5)
+	s.Nodes[0].Member.Self = true
+	s.Owners = [][]string{{"node-a", "node-b", "node-c"}, {"node-c", "node-d", "node-e"}}
+	for down, want := range []bool{false, true} {
+		s.silence(4 - down)
+		if r := Of(s); strings.Contains(strings.Join(r.Problems[0].Follows, "\n"), "Mastodon apps") != want {
+			t.Errorf("with %d down: %+v", down+1, r.Problems)
+		}
+	}
+}
+
 func TestSmallerOfTwoClustersIsAdvisedToRejoin(t *testing.T) {
 	t.Parallel()
 	s := cluster(4)

@@ -112,8 +112,22 @@ func (s Reports) consequences(silent []View) []string {
 	out := s.complaintsAbout(silent)
 	if lost := s.lost(silent); lost != "" {
 		out = append(out, lost)
+	} else if s.maySplit(silent) {
+		out = append(out, "Mastodon apps get 503 for lists with new posts, since those nodes may be accepting others")
 	}
 	return slices.Concat(out, s.missingCopies(silent), s.placeInRing(silent))
+}
+
+// maySplit reports whether silent nodes can be a side of a split that accepts posts: two members, one with data.
+func (s Reports) maySplit(silent []View) bool {
+	members, hasData := 0, false
+	for _, m := range s.Ring.Members {
+		if m.State != Gone && slices.ContainsFunc(silent, func(v View) bool { return v.Member.ID == m.ID }) {
+			members++
+			hasData = hasData || slices.ContainsFunc(s.Owners, func(ids []string) bool { return slices.Contains(ids, m.ID) })
+		}
+	}
+	return members > 1 && hasData
 }
 
 // placeInRing returns a note on each silent node that holds up a change of the ring, or is not needed.
