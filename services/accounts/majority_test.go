@@ -42,6 +42,7 @@ func TestAPasswordThatWasReplacedOnTheOtherSideOfASplitChangesNothing(t *testing
 		thief, unavailable := w.As("ada", minority), w.Refused(http.StatusServiceUnavailable, "")
 		unavailable(thief.SetPassword(ctx, "me", client.NewPassword{Current: old, New: "the thief's own"}))
 		unavailable(thief.SetEmail(ctx, "thief@example.org", old))
+		unavailable(thief.DeleteUser(ctx, "me"))
 		unavailable(w.As(simcluster.Visitor, minority).ResetPassword(ctx, code, "the thief's own"))
 
 		w.Net.Heal()

@@ -355,7 +355,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 		return err
 	}
 	err = txn.Run(ctx, u.ID, func(tx context.Context) error {
-		row, err := s.rows.Get(tx, schema.User(u.ID))
+		row, err := s.rows.Get(consistency.Confirming(tx), schema.User(u.ID)) // a majority, as in reauthenticate
 		if err != nil {
 			return err
 		}

@@ -14,7 +14,7 @@ import (
 var choices = map[string]int{
 	"consistency.Brief":           8,
 	"consistency.Confirm":         23,
-	"consistency.Confirming":      6,
+	"consistency.Confirming":      7,
 	"consistency.Everyone":        39,
 	"consistency.FromAll":         4,
 	"consistency.GetConfirmed":    16,
