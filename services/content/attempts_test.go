@@ -377,3 +377,20 @@ func TestAMessageThatBothSidesOfASplitAcceptStaysOnce(t *testing.T) {
 		a.Equal("1", len(page.Items))
 	})
 }
+
+func TestWhatWasUndoneLaterOnTheOtherAttemptIsNotMoved(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		a.AllowOneCopy()
+		first, second, heal := a.twice(`{"text":"once"}`)
+		for _, action := range []string{"/like", "/repost", "/bookmark"} {
+			a.Send(0, a.bob, "PUT", "/v1/posts/"+first+action, "")
+			a.bob.Seen = ""
+			time.Sleep(time.Second)
+			a.send(http.StatusNoContent, 1, a.bob, "DELETE /v1/posts/"+second+action, "", "")
+		}
+		a.Counts(0, nil, first, social.PostCounts{Likes: 1, Reposts: 1})
+		heal()
+		a.Counts(2, a.bob, first, social.PostCounts{})
+		a.Reads(2, a.bob, "/v1/bookmarks")
+	})
+}

@@ -121,10 +121,11 @@ func (d *derivation) set(ctx context.Context, ms ...store.Mutation) error {
 func (d *derivation) movedAction(ctx context.Context, old, moved store.Key) ([]store.Mutation, error) {
 	source := otherSide(moved)
 	action, unread := d.getFromAnyNode(otherSide(old))
-	there, err := d.getFromAnyOwner(source)
+	found, err := d.rows.GetMany(consistency.Everyone(d.reads), []store.Key{source}) // Get has no time of a removal
 	if err = cmp.Or(unread, err); err != nil || !action.Exists() {
 		return nil, err
 	}
+	there := found[0]
 	var ms []store.Mutation
 	if !there.Exists() && there.RemovedAt < action.Time() { // otherwise it was done, or undone since, on that post
 		ms = []store.Mutation{movedSource(action, old, source)}
