@@ -60,7 +60,7 @@ func (c *Community) faultOf(ctx context.Context, p *post, stored []item) (rule, 
 		}
 	}
 	for _, app := range c.pollers {
-		if !app.shown[p.key] && !p.mayBeDeleted && !c.mayMiss(p) {
+		if !app.shown[p.key] && !p.mayBeDeleted && !c.mayMiss(p, app.needsFanout()) {
 			return PollingMissesNothing, c.explainMiss(ctx, app, p)
 		}
 	}

@@ -27,6 +27,11 @@ func newPollers() (all []*poller) {
 	return all
 }
 
+// needsFanout reports whether fan-out writes the list.
+func (p *poller) needsFanout() bool {
+	return !strings.HasSuffix(p.path, "/home") && !strings.HasSuffix(p.path, "/public")
+}
+
 // pageSize is small, so that pollers must page.
 const pageSize = 8
 

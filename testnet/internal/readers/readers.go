@@ -42,8 +42,9 @@ type Config struct {
 	Fail func(rule, detail string)
 	// LosesDisks means that an acknowledged write may be lost.
 	LosesDisks bool
-	// MayMiss reports whether polling may miss a post, given the times of its ID and of its confirmation.
-	MayMiss func(dated, confirmed time.Time) bool
+	// MayMiss reports whether polling may miss a post, given the times of its ID and of its confirmation, and
+	// whether fan-out writes the list.
+	MayMiss func(dated, confirmed time.Time, needsFanout bool) bool
 }
 
 // Community is some authors, and a reader who follows them with several apps. Chat and Judge must not run concurrently.
@@ -116,18 +117,18 @@ func (c *Community) calm() {
 	}
 }
 
-// MayMiss reports how many posts polling may miss, and how many there are.
+// MayMiss reports how many posts polling may miss in home, and how many there are.
 func (c *Community) MayMiss() (excused, all int) {
 	for _, p := range c.posts {
-		if c.mayMiss(p) {
+		if c.mayMiss(p, false) {
 			excused++
 		}
 	}
 	return excused, len(c.posts)
 }
 
-func (c *Community) mayMiss(p *post) bool {
-	return !c.wasCalm(p.made) || c.cfg.MayMiss != nil && c.cfg.MayMiss(social.TimeOf(p.id), p.made.to)
+func (c *Community) mayMiss(p *post, needsFanout bool) bool {
+	return !c.wasCalm(p.made) || c.cfg.MayMiss != nil && c.cfg.MayMiss(social.TimeOf(p.id), p.made.to, needsFanout)
 }
 
 // wasCalm reports whether there was no fault during a request, or just before or after it.

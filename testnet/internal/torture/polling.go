@@ -55,11 +55,11 @@ func (t *timeline) note(inForce map[int]string, now time.Time) {
 
 // mayMiss reports whether docs/guarantees.md lets an app that polls by ID miss a post. A crash, a pause, a split or a
 // change of the ring alone excuses nothing.
-func (t timeline) mayMiss(dated, confirmed time.Time) bool {
+func (t timeline) mayMiss(dated, confirmed time.Time, needsFanout bool) bool {
 	if confirmed.Sub(dated) >= settleTime { // a single node may have had it while that was down or cut off
 		return true
 	}
-	unreachable, mayBeReplaced := 0, false
+	unreachable, mayBeReplaced, mayHaveIt := 0, false, false
 	for _, p := range t {
 		isOver := !p.to.IsZero()
 		if p.from.After(confirmed.Add(listingTime)) || isOver && dated.Sub(p.to) > recoveryTime {
@@ -75,19 +75,20 @@ func (t timeline) mayMiss(dated, confirmed time.Time) bool {
 		default:
 			unreachable++
 		}
+		mayHaveIt = mayHaveIt || p.kind == Cut || dated.Sub(p.from) < settleTime
 		isRemoval := slices.Contains([]string{Replace, Forget, Leave}, p.kind)
 		mayBeReplaced = mayBeReplaced || isRemoval || !isOver || p.to.Sub(p.from) > replaceAfter-settleTime
 	}
 	// A node that is gone from the ring no longer counts as unreachable. It may have had the post, or be missing from
 	// a majority that fan-out needs.
-	return unreachable >= 2 && mayBeReplaced
+	return unreachable >= 2 && mayBeReplaced && (mayHaveIt || needsFanout)
 }
 
 // mayMiss is readers.Config.MayMiss.
-func (r *rig) mayMiss(dated, confirmed time.Time) bool {
+func (r *rig) mayMiss(dated, confirmed time.Time, needsFanout bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.timeline.mayMiss(dated, confirmed)
+	return r.timeline.mayMiss(dated, confirmed, needsFanout)
 }
 
 // updateTimeline records the faults in force. The caller holds r.mu.

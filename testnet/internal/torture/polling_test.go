@@ -29,13 +29,28 @@ func TestAMissedPollIsExcusedOnlyByAnExceptionOfTheGuarantees(t *testing.T) {
 		faults.note(c.faults, began)
 		faults.note(c.faults, began.Add(time.Second))
 		faults.note(nil, began.Add(c.last))
-		if dated := began.Add(5 * time.Second); faults.mayMiss(dated, dated.Add(c.confirmed)) != c.want {
+		if dated := began.Add(5 * time.Second); faults.mayMiss(dated, dated.Add(c.confirmed), true) != c.want {
 			t.Errorf("%s: excused is %t", name, !c.want)
 		}
 		for _, dated := range []time.Time{began.Add(-short), began.Add(time.Minute)} {
-			if faults.mayMiss(dated, dated) {
+			if faults.mayMiss(dated, dated, true) {
 				t.Errorf("%s excuses a post that is made %s after it begins", name, dated.Sub(began))
 			}
 		}
+	}
+}
+
+func TestNodesThatWereDownBeforeAPostExcuseOnlyTheListsThatNeedFanout(t *testing.T) {
+	t.Parallel()
+	var faults timeline
+	began := time.Now()
+	faults.note(map[int]string{1: Kill, 2: Kill}, began)
+	faults.note(nil, began.Add(time.Minute))
+	before, during := began.Add(-time.Second), began.Add(10*time.Second)
+	if !faults.mayMiss(before, before, false) || faults.mayMiss(during, during, false) {
+		t.Error("home may miss the wrong post")
+	}
+	if !faults.mayMiss(during, during, true) {
+		t.Error("notifications may not be late")
 	}
 }

@@ -30,7 +30,7 @@ type Report struct {
 	Files   int            // large ones that were confirmed
 	Excused int            // acknowledged actions whose loss the guarantee permits
 	Polled  int            // posts that apps have polled for
-	MayMiss int            // those of them that the guarantee lets them miss
+	MayMiss int            // those of them that the guarantee lets them miss in home
 }
 
 // OK reports whether all guarantees held.
@@ -140,7 +140,7 @@ func (r *Report) Print(w io.Writer) error {
 		line("answered "+what+"s", "%d: p50 %s, p99 %s, max %s", s.Count, loadgen.Short(s.P50), loadgen.Short(s.P99), loadgen.Short(s.Max))
 	}
 	if r.Polled > 0 {
-		line("polling", "%d posts, of which %d may be missed", r.Polled, r.MayMiss)
+		line("polling", "%d posts, of which home may miss %d", r.Polled, r.MayMiss)
 	}
 	line("errors", "%s", counted(r.Errors))
 	if r.Traffic != nil {
