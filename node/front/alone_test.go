@@ -113,11 +113,13 @@ func TestARepeatedImportConfirmsNothingThatIsOnOneDisk(t *testing.T) {
 		bulk := `{"type":"follow","user":"` + eve.ID + `","other":"` + bob.ID + `"}`
 		archive := `{"type":"grapevine-export","version":1}` + "\n"
 		archive += `{"type":"list","id":"` + social.NewID(1, time.Now()) + `","title":"wine"}`
+		const rules = "/v1/moderation/sign-up-rules/mail-domains/import"
 		check := func(query string, want int) {
 			t.Helper()
 			for name, w := range map[string]*httptest.ResponseRecorder{
 				"a bulk import":       s.Send(0, simcluster.TheOperator(), "POST", "/v1/bulk"+query, bulk),
 				"an account's import": s.Send(0, eve, "POST", "/v1/users/me/import"+query, archive),
+				"an import of rules":  s.Send(0, simcluster.TheOperator(), "POST", rules+query, "spam.example\n"),
 			} {
 				if w.Code != want {
 					t.Errorf("%s: %d %s, want %d", name, w.Code, w.Body, want)

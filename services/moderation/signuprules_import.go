@@ -39,7 +39,7 @@ func (s *Service) ImportSignUpRules(ctx context.Context, who social.Identity, li
 		return done, err
 	}
 	taken := map[string]bool{}
-	err = s.Policy.EachRule(ctx, list, schema.AllRules, func(r social.SignUpRule) {
+	err = s.Policy.EachRule(store.ConfirmReads(ctx), list, schema.AllRules, func(r social.SignUpRule) {
 		if r.InForce(s.Now()) && r.User == "" {
 			taken[schema.RuleValue(r.Value)] = true
 		}

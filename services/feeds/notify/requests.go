@@ -126,7 +126,8 @@ func (s *Service) Pending(ctx context.Context, who social.Identity) (social.Pend
 
 // senders returns the senders of the requests that have one of the ids, or NotFound if there is none.
 func (s *Service) senders(ctx context.Context, who social.Identity, ids []string) (senders []string, _ error) {
-	all, err := s.requestsWith(ctx, who, ids)
+	// An app is told of success if an earlier attempt has ended the requests.
+	all, err := s.requestsWith(store.ConfirmReads(ctx, schema.User(who.User).Slot), who, ids)
 	if err != nil || len(all) == 0 {
 		return nil, cmp.Or(err, noRequest(cmp.Or(ids...)))
 	}

@@ -89,7 +89,8 @@ func (s *Service) RetryDead(ctx context.Context, who social.Identity, queue, cur
 	}
 	began := s.cfg.Now()
 	for done.Next = cursor; ; {
-		places, next, err := s.places(ctx, who.User, queue, social.JobDead, social.PageRequest{Cursor: done.Next, Limit: retryChunk})
+		page := social.PageRequest{Cursor: done.Next, Limit: retryChunk}
+		places, next, err := s.places(store.ConfirmReads(ctx), who.User, queue, social.JobDead, page)
 		if err != nil {
 			return done, err
 		}
@@ -147,7 +148,7 @@ func (s *Service) retryAll(ctx context.Context, user string, jobs []placed, now 
 // does nothing if there is no such job, since the request may be a retry.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
 	for range moveTries {
-		at, err := s.locate(ctx, who, id)
+		at, err := s.locate(store.ConfirmReads(ctx), who, id)
 		if social.KindOf(err) == social.NotFound {
 			return nil
 		}
