@@ -298,3 +298,15 @@ func TestIsolatedNodeAppliesLastKnownRules(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeThatCannotReadTheRulesAssumesRelaysIfTheCommunityHasFederated(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		c.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
+		for saved, want := range map[string]bool{`{}`: false, `{"federation_domain":"example.org"}`: true} {
+			restarted := c.nonOwner()
+			if err := restarted.Recall([]byte(saved)); err != nil || restarted.HasRelays(c.t.Context()) != want {
+				c.t.Errorf("with %s, it does not answer %t (error: %v)", saved, want, err)
+			}
+		}
+	})
+}
