@@ -45,8 +45,8 @@ func (w *world) resume(a Action) {
 }
 
 func (w *world) setPaused(number int, paused bool) {
-	if p := w.peer(number); p != nil {
-		p.paused.Store(paused)
+	if p := w.peer(number); p != nil && p.paused.Swap(paused) && !paused && w.audience != nil {
+		w.audience.resumes = append(w.audience.resumes, time.Now())
 	}
 }
 
@@ -58,8 +58,8 @@ func (w *world) suspect(a Action) {
 // heal ends all faults of the network.
 func (w *world) heal(Action) {
 	w.net.ClearFaults()
-	for _, p := range w.peers {
-		p.paused.Store(false)
+	for number := 1; number <= maxNodes; number++ {
+		w.setPaused(number, false)
 	}
 	if w.faulty && time.Now().After(w.disturbed) { // a heal does not end the penalty for garbage
 		w.disturbed = time.Now()

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -16,7 +17,17 @@ import (
 // audience runs package readers in a world.
 type audience struct {
 	*readers.Community
-	queue chan func()
+	queue   chan func()
+	resumes []time.Time // of paused nodes
+}
+
+// waitedForPause is readers.Config.MayMiss. A paused node looks like one that has crashed, so lists must go on without
+// the post that it was writing. It is confirmed when the node resumes.
+func (a *audience) waitedForPause(dated, confirmed time.Time, _ bool) bool {
+	const listsWait = 2 * time.Second
+	return slices.ContainsFunc(a.resumes, func(at time.Time) bool {
+		return at.Sub(dated) > listsWait && !confirmed.Before(at)
+	})
 }
 
 // withReaders returns the world's audience, which it creates in a healthy cluster. It returns nil after a failure.
@@ -25,14 +36,17 @@ func (w *world) withReaders() *audience {
 		return w.audience
 	}
 	w.check(Action{})
+	a := &audience{queue: make(chan func(), queueLen)}
 	c, err := readers.Open(context.Background(), readers.Config{
+		MayMiss: a.waitedForPause,
+
 		Seed: w.schedule.Seed, Transport: w, Nodes: w.answering, Fail: func(rule, detail string) { w.trace.fail(rule, "%s", detail) },
 	})
 	if err != nil {
 		w.trace.fail(readers.SidesKeepServing, "%v", err)
 		return nil
 	}
-	a := &audience{c, make(chan func(), queueLen)}
+	a.Community = c
 	w.clients.Go(func() {
 		defer a.Close()
 		for act := range a.queue {
