@@ -19,8 +19,8 @@ require (
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.10 // the S3 types in versitygw's interfaces
 	github.com/bbrks/go-blurhash v1.2.0 // placeholders shown while an image loads
 	github.com/blevesearch/snowballstem v0.9.0 // stemming for search
-	github.com/chromedp/cdproto v0.162.10 // tests: the types of Chromium's DevTools protocol
-	github.com/chromedp/chromedp v0.25.2 // tests: drives Chromium
+	github.com/chromedp/cdproto v0.162.11 // tests: the types of Chromium's DevTools protocol
+	github.com/chromedp/chromedp v0.25.3 // tests: drives Chromium
 	github.com/clipperhouse/uax29/v3 v3.0.0 // counts characters as readers see them
 	github.com/coder/websocket v1.8.17 // WebSocket streams
 	github.com/coreos/go-oidc/v3 v3.22.0 // single sign-on: discovery, and checking ID tokens
