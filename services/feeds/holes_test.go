@@ -11,6 +11,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 )
@@ -204,4 +205,30 @@ func TestAPageThatWaitsThroughAFailureDoesNotUseTheCacheOfTheFailedNode(t *testi
 			})
 		})
 	}
+}
+
+func TestListsWaitUntilTheOwnersHaveExchangedTheLastPostOfACrashedNode(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
+		reader, near, far, _ := splitScene(s)
+		ring := s.Nodes[0].Store().Ring()
+		owners := ring.Owners(ring.PartitionOf(schema.User(far.ID).Slot))
+		leader, source, third := leaderOf(s, far), owners[1], owners[2]
+		home := &follower{reader: reader, path: "/v1/timelines/home"}
+		s.Post(0, near, "0")
+		home.catchUp(s, 0)
+
+		s.Net.Sever(owners[0], source)
+		slow := simnet.Conditions{MinDelay: 450 * time.Millisecond, MaxDelay: 450 * time.Millisecond}
+		s.Post(leader, far, "1")
+		s.Crash(leader)
+		s.Net.SetLink(source, third, slow)
+		s.Net.SetLink(third, source, slow)
+		s.Post(0, near, "2")
+		for range 100 {
+			home.catchUp(s, 0)
+			time.Sleep(100 * time.Millisecond)
+		}
+		home.hasSeen(s, "0", "1", "2")
+	})
 }

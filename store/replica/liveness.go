@@ -67,6 +67,7 @@ type outages struct {
 	lost map[p2p.NodeID]time.Time // since when; zero for those that are reachable, and absent for those that never were
 	past []outage                 // oldest first
 	last time.Time                // when a peer was last lost, or returned
+	loss time.Time                // when one was last lost
 }
 
 type outage struct{ began, ended time.Time }
@@ -81,13 +82,19 @@ func (o *outages) note(peer p2p.NodeID, isReachable bool) {
 	}
 	switch began, isKnown := o.lost[peer]; {
 	case !isReachable && isKnown && began.IsZero():
-		o.lost[peer], o.last = time.Now(), time.Now()
+		o.lost[peer], o.last, o.loss = time.Now(), time.Now(), time.Now()
 	case isReachable && !began.IsZero():
 		o.lost[peer], o.last = time.Time{}, time.Now()
 		o.past = append(o.past[max(len(o.past)-maxOutages+1, 0):], outage{began, time.Now()})
 	case isReachable:
 		o.lost[peer] = time.Time{}
 	}
+}
+
+func (o *outages) lastLoss() time.Time {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.loss
 }
 
 // noteOutages records which members have been lost, or have returned.
@@ -99,7 +106,7 @@ func (nw *network) noteOutages() {
 	}
 }
 
-// settleTime is enough for the owners to compare their partitions, which they do every second during a failure, and
+// settleTime is usually enough for the owners to compare their partitions, which they do every second during a failure, and
 // for fan-out to follow.
 const settleTime = 2 * time.Second
 

@@ -194,7 +194,7 @@ func (s *Store) start() {
 	s.done.Go(s.antiEntropy.runMaintenance)
 	s.done.Go(s.antiEntropy.runForgetting)
 	s.done.Go(s.localCopies.runHeartbeat)
-	s.done.Go(s.changeStream.runWatermarks)
+	s.done.Go(s.readPath.runWatermarks)
 	s.done.Go(s.readPath.runHealing)
 	s.done.Go(s.applier.runIndexBuild)
 }

@@ -37,21 +37,28 @@ func (cs *changeStream) handleWatermark(
 }
 
 // doubtTime is how long rounds do not count while a peer that is believed alive fails them. A failure is noticed by
-// then.
-const doubtTime = 3 * time.Second
+// then, even if the peer is only silent: that takes a call that times out, and three seconds of probes for a relay.
+const doubtTime = readAttempt + 4*time.Second
 
 // silenceTime is how long a peer that has not sent its report in time is not asked. One that refuses, as while it
 // starts, is asked again in the next round, since it may have taken on work by then.
 const silenceTime = 2 * time.Second
 
-func (cs *changeStream) runWatermarks() {
+// maxSettleTime is how long after the loss of a peer its last writes are waited for.
+const maxSettleTime = 6 * time.Second
+
+func (rp *readPath) runWatermarks() {
 	type times = map[p2p.NodeID]time.Time
-	cs.watermarks.Run(cs.ctx, &reporters{changeStream: cs, silent: times{}, doubted: times{}})
+	peers := &reporters{changeStream: rp.stream, awaitListed: rp.awaitListed, silent: times{}, doubted: times{}}
+	rp.stream.watermarks.Run(rp.ctx, peers)
 }
 
 // reporters implements watermark.Cluster.
 type reporters struct {
 	*changeStream
+	awaitListed func(context.Context) bool
+	settled     time.Time // the last loss of a peer for which that has been called
+
 	mu     sync.Mutex
 	silent map[p2p.NodeID]time.Time
 	// doubted has the peers whose last answer was missing or unsettled, with the time of the first such.
@@ -74,7 +81,17 @@ func (r *reporters) Peers() (peers []watermark.Peer) {
 	return peers
 }
 
-func (r *reporters) IsSettled() bool { return r.net.isSettled() }
+// IsSettled waits until the writes that a lost peer had sent to only one owner are listed. Those of a split leave a
+// hole instead.
+func (r *reporters) IsSettled() bool {
+	if lost := r.net.outages.lastLoss(); r.net.isSettled() && lost.After(r.settled) {
+		ctx, cancel := context.WithDeadline(r.ctx, lost.Add(maxSettleTime))
+		defer cancel()
+		repeatUntil(ctx, func() bool { return ctx.Err() != nil || r.watermarks.MayBeSplit() || r.awaitListed(ctx) })
+		r.settled = lost
+	}
+	return r.net.isSettled() && !r.net.outages.lastLoss().After(r.settled)
+}
 
 func (r *reporters) Ask(ctx context.Context, peer p2p.NodeID, since int64) (watermark.Report, error) {
 	var reply watermarkReply
