@@ -106,8 +106,8 @@ func (nw *network) noteOutages() {
 	}
 }
 
-// settleTime is usually enough for the owners to compare their partitions, which they do every second during a failure, and
-// for fan-out to follow.
+// settleTime is usually enough for the owners to compare their partitions, which they do every second during a
+// failure, and for fan-out to follow.
 const settleTime = 2 * time.Second
 
 // isSettled reports whether no peer was lost or has returned within settleTime.

@@ -24,8 +24,10 @@ var (
 	FamilyWebhookDelivery = family(Kind{Number: 51, Name: "webhook deliveries", Key: Parts{userID("user"), label("webhook"), label("delivery")},
 		Origin: from(FamilyNotification, FamilyChannelMessage), Lifetime: withWebhook, Handler: nobody,
 		Restore: notRestored("they may have been sent since")})
-	FieldProgress = field(Field{Number: 1, Name: "progress"}, FamilyWebhookDelivery) // a single register, so that a state is never combined with the times of another
-	FieldAct      = field(Field{Number: 3, Name: "act"}, FamilyWebhookDelivery)      // the action that an accepted delivery reported
+	// FieldProgress is a single register, so that a state is never combined with the times of another.
+	FieldProgress = field(Field{Number: 1, Name: "progress"}, FamilyWebhookDelivery)
+	// FieldAct is the action that an accepted delivery reported.
+	FieldAct = field(Field{Number: 3, Name: "act"}, FamilyWebhookDelivery)
 
 	// FamilyWebhookEvent has the events for accounts whose webhooks could not be read: see NewEvent.
 	FamilyWebhookEvent = family(Kind{Number: 56, Name: "events for webhooks", Key: Parts{userID("user"), label("event")},
