@@ -23,8 +23,8 @@ func sound(size int) []byte {
 	return b
 }
 
-// postsStayPrompt posts through node 0 while transfer runs, and checks that each post soon has two copies.
-func postsStayPrompt(w *simcluster.Simulation, transfer func()) {
+// postsStayPrompt posts through a node while transfer runs, and checks that each post soon has two copies.
+func postsStayPrompt(w *simcluster.Simulation, node int, transfer func()) {
 	var done atomic.Bool
 	var poster sync.WaitGroup
 	defer poster.Wait()
@@ -33,7 +33,7 @@ func postsStayPrompt(w *simcluster.Simulation, transfer func()) {
 		for ; !done.Load(); time.Sleep(300 * time.Millisecond) {
 			var reply client.Reply
 			began := time.Now()
-			_, err := w.As("ada", 0).Post(client.Capture(w.T.Context(), &reply), client.NewPost{Text: "hello"})
+			_, err := w.As("ada", node).Post(client.Capture(w.T.Context(), &reply), client.NewPost{Text: "hello"})
 			if took := time.Since(began); err != nil || reply.Copies < 2 || took > 500*time.Millisecond {
 				w.T.Errorf("a post has %d copies after %v: %v", reply.Copies, took, err)
 				return
@@ -47,7 +47,7 @@ func TestAnUploadOverASlowLinkDoesNotDelayPosts(t *testing.T) {
 	simcluster.WithCommunity(t, 3, func(w *simcluster.Simulation) {
 		who := w.SignUp(0, "uploader")
 		w.Net.SetUplink(w.Nodes[0].Name, twoMbit)
-		postsStayPrompt(w, func() {
+		postsStayPrompt(w, 0, func() {
 			const size = 12_000_000
 			began := time.Now()
 			reply := w.Transfer(http.StatusCreated, 0, who, "POST", "/v1/media", sound(size))
@@ -67,7 +67,7 @@ func TestANewNodeThatFillsUpOverASlowLinkDoesNotDelayPosts(t *testing.T) {
 		for _, n := range w.Nodes {
 			w.Net.SetUplink(n.Name, twoMbit)
 		}
-		postsStayPrompt(w, func() {
+		postsStayPrompt(w, 0, func() {
 			added := w.Add()
 			w.Converge()
 			if got, want := w.BlockCount(added), w.BlockCount(0); got != want {
@@ -85,9 +85,10 @@ func TestADownloadFromOtherNodesOverSlowLinksDoesNotDelayPosts(t *testing.T) {
 		for _, n := range w.Nodes {
 			w.Net.SetUplink(n.Name, twoMbit)
 		}
-		postsStayPrompt(w, func() {
+		owners := w.OwnersOf("ada") // through any other node, a post would cross four slow links instead of two
+		postsStayPrompt(w, owners[0], func() {
 			began := time.Now()
-			got, err := w.Download(4, file)
+			got, err := w.Download((owners[0]+1)%len(w.Nodes), file)
 			if took := time.Since(began); err != nil || !bytes.Equal(got, content) || took < time.Second {
 				w.T.Errorf("%d bytes, some from other nodes, after %v: %v", len(got), took, err)
 			}
