@@ -15,8 +15,7 @@ import (
 // Each file is a white image twice as wide as it is high, with a red upper left quarter and the
 // word Secret in its metadata. The rotated ones are stored sideways and have a colour profile.
 func TestPhoneImagesAreRotatedUprightAndStrippedOfMetadata(t *testing.T) {
-	testenv.StartsProcesses(t)
-	t.Parallel()
+	testenv.StartsProcesses(t) // not in parallel: a conversion has a time limit, and other tests would starve it
 	ctx, c := t.Context(), client.New("http://"+startNode(t, executable(t)).HTTP)
 	defer c.Close()
 	me, err := c.SignUp(ctx, client.SignUp{Username: "ada", Password: "correct horse"})
