@@ -25,6 +25,7 @@ type base struct {
 	partitions  []*partition              // set before placement
 	known       chan struct{}             // closed when placement is set
 	ringChanged signal
+	nonVoting   nonVoting // changes before placement
 
 	ctx    context.Context
 	cancel context.CancelFunc

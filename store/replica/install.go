@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 
 	"grapevine/store"
@@ -12,7 +13,7 @@ func (rm *ringMember) loadView() error {
 	var encoded []byte
 	err := rm.engine.View(func(snapshot store.Snapshot) (err error) {
 		encoded, _, err = snapshot.Get(metaKey(metaView))
-		return err
+		return cmp.Or(err, rm.nonVoting.load(snapshot))
 	})
 	if err != nil {
 		return err
@@ -25,7 +26,7 @@ func (rm *ringMember) loadView() error {
 		if err != nil {
 			return fmt.Errorf("ring view: %w", err)
 		}
-		return rm.install(v)
+		return rm.install(newPlacement(ring.New(v), rm.cfg.Self))
 	}
 	if rm.cfg.Found == nil {
 		return nil
@@ -33,16 +34,15 @@ func (rm *ringMember) loadView() error {
 	return rm.Found(*rm.cfg.Found)
 }
 
-// install makes a durable view the current one. Calls do not overlap.
-func (rm *ringMember) install(v *ring.View) error {
-	next := newPlacement(ring.New(v), rm.cfg.Self)
+// install makes the placement of a durable view the current one. Calls do not overlap.
+func (rm *ringMember) install(next *placement) error {
 	previous := rm.placement.Load()
 	if previous == nil {
 		if err := rm.applier.loadPartitions(next); err != nil {
 			return err
 		}
 	} else {
-		rm.forgetDisks(previous.ring.View(), v)
+		rm.forgetDisks(previous.ring.View(), next.ring.View())
 		rm.resetNewCopies(previous, next)
 	}
 	rm.placement.Store(next)

@@ -29,6 +29,8 @@ const (
 	metaIndexed = "indexed" // the families that are completely indexed, one byte each, and publicIndexed
 	metaDerived = "derived" // the indexProgress
 	metaCursor  = "cursor/" // + consumer: 8 bytes
+
+	metaNonVoting = "nonvoting" // the partitions whose copy has no vote yet
 )
 
 // publicIndexed is a marker in metaIndexed, meaning that spacePublic is complete. No family has

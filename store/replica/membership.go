@@ -94,7 +94,7 @@ func (h memberHost) Replica() causal.Replica    { return h.applier.Replica() }
 func (h memberHost) CaughtUp() bool             { return h.copies.allCaughtUp() }
 func (h memberHost) FinishWrites() error        { return h.applier.do(h.ctx, barrier(make(chan error, 1))) }
 
-func (h memberHost) Install(v *ring.View) error { return h.installWith(v, store.Batch{}) }
+func (h memberHost) Install(v *ring.View) error { return h.installWith(v, store.Batch{}, false) }
 
 // InstallFirst stores the founder's copies as complete, since nothing has been written yet.
 func (h memberHost) InstallFirst(v *ring.View) error {
@@ -104,18 +104,24 @@ func (h memberHost) InstallFirst(v *ring.View) error {
 	for p := range 1 << v.Cluster().PartitionBits {
 		b.Put(recordKey(store.Partition(p)), rec.encode())
 	}
-	return h.installWith(v, b)
+	return h.installWith(v, b, true)
 }
 
 // installWith commits a view together with a batch, and installs it.
-func (rm *ringMember) installWith(v *ring.View, b store.Batch) error {
+func (rm *ringMember) installWith(v *ring.View, b store.Batch, isFounder bool) error {
 	if err := rm.cfg.Cluster.Bind(v.Cluster().ID); err != nil {
 		return err
 	}
-	b.Essential = true
+	next := newPlacement(ring.New(v), rm.cfg.Self)
+	rm.nonVoting.changing.Lock()
+	defer rm.nonVoting.changing.Unlock()
+	var nonVoting []store.Partition
+	if !isFounder {
+		nonVoting = rm.nonVoting.after(rm.placement.Load(), next)
+	}
 	b.Put(metaKey(metaView), v.Append(nil))
-	if err := rm.engine.Commit(rm.ctx, &b); err != nil {
+	if err := rm.nonVoting.commit(rm.ctx, rm.engine, nonVoting, b); err != nil {
 		return fmt.Errorf("ring view: %w", err)
 	}
-	return rm.install(v)
+	return rm.install(next)
 }

@@ -92,6 +92,11 @@ func newOwnerSet(owners, coming []p2p.NodeID, self p2p.NodeID) *ownerSet {
 	}
 }
 
+// equals reports whether two sets have the same owners and future owners.
+func (set *ownerSet) equals(o *ownerSet) bool {
+	return joinIDs(set.owners) == joinIDs(o.owners) && joinIDs(set.peers) == joinIDs(o.peers)
+}
+
 // joinIDs returns a string that identifies a set of nodes, regardless of their order.
 func joinIDs(ids []p2p.NodeID) string {
 	parts := make([]string, len(ids))

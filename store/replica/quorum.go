@@ -63,9 +63,10 @@ type vectorQuery struct {
 
 // vectorResult is the answer to a query, or the result of the fetch that followed it.
 type vectorResult struct {
-	peer p2p.NodeID
-	has  *causal.Vector
-	err  error
+	peer   p2p.NodeID
+	has    *causal.Vector
+	err    error
+	answer *answer // even if the peer has not caught up
 }
 
 // vectorQueries holds the queries that wait for the next exchange of vectors. A peer is listed
@@ -140,9 +141,9 @@ func (rp *readPath) exchangeFor(peer p2p.NodeID, qs []vectorQuery) {
 	answer, err := rp.antiEntropy.exchangeVectors(ctx, peer, ps)
 	for _, q := range qs {
 		if err != nil || !answer.ready(q.partition) {
-			q.results <- vectorResult{err: cmp.Or(err, wire.ErrNotServing)}
+			q.results <- vectorResult{err: cmp.Or(err, wire.ErrNotServing), answer: answer}
 			continue
 		}
-		q.results <- vectorResult{peer: peer, has: answer.vectors[slices.Index(ps, q.partition)]}
+		q.results <- vectorResult{peer: peer, has: answer.vectors[slices.Index(ps, q.partition)], answer: answer}
 	}
 }

@@ -196,6 +196,7 @@ func (s *Store) start() {
 	s.done.Go(s.localCopies.runHeartbeat)
 	s.done.Go(s.readPath.runWatermarks)
 	s.done.Go(s.readPath.runHealing)
+	s.done.Go(s.readPath.runVoteChecks)
 	s.done.Go(s.applier.runIndexBuild)
 }
 

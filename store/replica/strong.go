@@ -34,8 +34,9 @@ const (
 )
 
 var (
-	errNotYet = errors.New("replica: the owner still lacks a write")
-	errRival  = errors.New("replica: the owner has voted for another coordinator")
+	errNotYet  = errors.New("replica: the owner still lacks a write, its vote, or this node's view")
+	errRival   = errors.New("replica: the owner has voted for another coordinator")
+	errCopying = errors.New("replica: the future owner is still copying")
 )
 
 // ballot is an owner's vote for the coordinator of a partition.
@@ -66,7 +67,7 @@ func (rp *readPath) readStrong(ctx context.Context, p store.Partition, read func
 	if !rp.copies.serves(p) {
 		return wire.ErrNotServing
 	}
-	err := rp.askMajority(ctx, p, func(ctx context.Context, peer p2p.NodeID) error { return rp.fetchAll(ctx, peer, p) })
+	err := rp.askMajority(ctx, p, rp.fetchAll)
 	if err == nil {
 		err = read()
 	}
@@ -77,8 +78,8 @@ func (rp *readPath) readStrong(ctx context.Context, p store.Partition, read func
 	if peers, needed := set.majority(); rp.partitions[p].countCovering(peers, mine) >= needed {
 		return nil
 	}
-	return rp.askMajority(ctx, p, func(ctx context.Context, peer p2p.NodeID) error {
-		theirs, err := rp.vectorOf(ctx, peer, p) // which makes the peer fetch what it lacks
+	return rp.askMajority(ctx, p, func(ctx context.Context, v voter) error {
+		theirs, err := rp.vectorOf(ctx, v) // which makes the peer fetch what it lacks
 		if err == nil && !theirs.Covers(mine) {
 			return errNotYet
 		}
@@ -105,8 +106,8 @@ func (wp *writePath) writeStrong(
 		return receipt, err
 	}
 	mine := wp.partitions[p].snapshot()
-	failed := wp.reads.askMajority(ctx, p, func(ctx context.Context, peer p2p.NodeID) error {
-		theirs, err := wp.askVote(ctx, peer, p, elected)
+	failed := wp.reads.askMajority(ctx, p, func(ctx context.Context, v voter) error {
+		theirs, err := wp.askVote(ctx, v, elected)
 		if err == nil && !theirs.Covers(mine) {
 			return errNotYet
 		}
@@ -130,8 +131,9 @@ func (wp *writePath) withoutNeedlessTimes(
 	ctx, cancel := context.WithTimeout(ctx, everyOwnerWait)
 	defer cancel()
 	var group errgroup.Group
-	for _, peer := range wp.placement.Load().sets[p].peers {
-		group.Go(func() error { return wp.reads.fetchAll(ctx, peer, p) })
+	place := wp.placement.Load()
+	for _, peer := range place.sets[p].peers {
+		group.Go(func() error { return wp.reads.fetchAll(ctx, voter{peer, p, place}) })
 	}
 	if group.Wait() != nil {
 		return ms
@@ -152,15 +154,15 @@ func (wp *writePath) elect(ctx context.Context, p store.Partition) (time.Time, e
 		asked, isRefused := time.Now(), new(atomic.Bool)
 		if !wp.votesForItself(p, asked) {
 			isRefused.Store(true)
-		} else if wp.reads.askMajority(ctx, p, func(ctx context.Context, peer p2p.NodeID) error {
-			theirs, err := wp.askVote(ctx, peer, p, asked)
+		} else if wp.reads.askMajority(ctx, p, func(ctx context.Context, v voter) error {
+			theirs, err := wp.askVote(ctx, v, asked)
 			if errors.Is(err, errRival) {
 				isRefused.Store(true)
 			}
 			if err != nil {
 				return err
 			}
-			return wp.reads.fetchMissing(ctx, peer, p, theirs)
+			return wp.reads.fetchMissing(ctx, v.node, p, theirs)
 		}) == nil {
 			return asked, nil
 		}
@@ -181,22 +183,39 @@ func isUnrivalled(lastRival time.Duration, since time.Time) bool {
 }
 
 // askVote returns the vector of a peer that votes for this node, and has voted for no other since a time.
-func (wp *writePath) askVote(
-	ctx context.Context, peer p2p.NodeID, p store.Partition, since time.Time,
-) (*causal.Vector, error) {
-	if !wp.net.alive(peer) {
+func (wp *writePath) askVote(ctx context.Context, v voter, since time.Time) (*causal.Vector, error) {
+	if !wp.net.alive(v.node) {
 		return nil, p2p.ErrUnreachable
 	}
-	answer, err := wp.antiEntropy.askVectors(ctx, peer, vecsRequest{Partitions: []store.Partition{p}, Vote: true})
+	request := vecsRequest{Partitions: []store.Partition{v.partition}, Vote: true}
+	answer, err := wp.antiEntropy.askVectors(ctx, v.node, request)
 	switch {
 	case err != nil:
 		return nil, err
 	case answer.reply.LastRival != 0 && !isUnrivalled(answer.reply.LastRival, since):
 		return nil, errRival
-	case !answer.ready(p):
-		return nil, wire.ErrNotServing
 	}
-	return answer.vectors[0], nil
+	return answer.vectors[0], wp.reads.checkVoter(ctx, v, answer)
+}
+
+// voter is a current or future owner of a partition, under some placement.
+type voter struct {
+	node      p2p.NodeID
+	partition store.Partition
+	place     *placement
+}
+
+// checkVoter returns nil if a peer's answer counts for a majority.
+func (rp *readPath) checkVoter(ctx context.Context, v voter, a *answer) error {
+	switch p := v.partition; {
+	case !rp.sharesView(ctx, v.place, v.node, a), !a.votes(p) && v.place.ring.Owns(v.node, p):
+		return errNotYet
+	case a.ready(p):
+		return nil
+	case !a.votes(p):
+		return errCopying
+	}
+	return wire.ErrNotServing
 }
 
 // majority returns the peers that a majority is made of, and how many of them it needs besides this node. Future
@@ -209,45 +228,63 @@ func (set *ownerSet) majority() (peers []p2p.NodeID, needed int) {
 	return set.peers, len(set.peers) - spare
 }
 
-// askMajority calls ask for all peers at once, and again after errNotYet, until it has succeeded for a majority.
-// Otherwise it returns store.ErrUnavailable. A future owner that is still copying counts, since it will copy the rest.
-func (rp *readPath) askMajority(
-	ctx context.Context, p store.Partition, ask func(context.Context, p2p.NodeID) error,
-) error {
-	set := rp.placement.Load().sets[p]
-	peers, needed := set.majority()
+// question asks one voter.
+type question func(context.Context, voter) error
+
+// askMajority waits for this node's own vote, and until a question has succeeded for a majority under one placement.
+// Otherwise it returns store.ErrUnavailable.
+func (rp *readPath) askMajority(ctx context.Context, p store.Partition, ask question) error {
 	ctx, cancel := context.WithTimeout(ctx, majorityWait)
+	defer cancel()
+	for pause := time.Millisecond; ; pause = min(2*pause, maxMajorityPause) {
+		place := rp.placement.Load()
+		hasVote := !rp.nonVoting.has(p)
+		if hasVote && rp.hasMajority(ctx, place, p, ask) {
+			return nil
+		}
+		if hasVote && rp.placement.Load() == place || !sleep(ctx, pause) {
+			return store.ErrUnavailable
+		}
+	}
+}
+
+// hasMajority asks all peers at once, and again after errNotYet while the placement lasts. A future owner that is
+// still copying counts, since it gets no vote before it has the rest.
+func (rp *readPath) hasMajority(ctx context.Context, place *placement, p store.Partition, ask question) bool {
+	peers, needed := place.sets[p].majority()
+	ctx, cancel := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
 	agreed := make(chan bool, len(peers))
 	for _, peer := range peers {
 		asking.Go(func() {
-			err := ask(ctx, peer)
-			for pause := time.Millisecond; errors.Is(err, errNotYet) && sleep(ctx, pause); {
-				err, pause = ask(ctx, peer), min(2*pause, maxMajorityPause)
+			v := voter{peer, p, place}
+			err := ask(ctx, v)
+			for pause := time.Millisecond; errors.Is(err, errNotYet) && rp.placement.Load() == place && sleep(ctx, pause); {
+				err, pause = ask(ctx, v), min(2*pause, maxMajorityPause)
 			}
-			agreed <- err == nil || errors.Is(err, wire.ErrNotServing) && !slices.Contains(set.owners, peer)
+			agreed <- err == nil || errors.Is(err, errCopying)
 		})
 	}
-	for open := len(peers); needed > 0; open-- {
-		if needed > open {
-			return store.ErrUnavailable
-		}
+	for open := len(peers); needed > 0 && needed <= open; open-- {
 		if <-agreed {
 			needed--
 		}
 	}
-	return nil
+	return needed == 0
 }
 
-// vectorOf returns the vector of a peer that has caught up with a partition.
-func (rp *readPath) vectorOf(ctx context.Context, peer p2p.NodeID, p store.Partition) (*causal.Vector, error) {
+// vectorOf returns the vector of a peer that counts for a majority.
+func (rp *readPath) vectorOf(ctx context.Context, v voter) (*causal.Vector, error) {
 	results := make(chan vectorResult, 1)
-	rp.queryVector(peer, vectorQuery{p, results})
+	rp.queryVector(v.node, vectorQuery{v.partition, results})
 	select {
 	case r := <-results:
-		return r.has, r.err
+		if r.answer == nil {
+			return nil, r.err
+		}
+		return r.has, rp.checkVoter(ctx, v, r.answer)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-rp.ctx.Done():
@@ -256,12 +293,12 @@ func (rp *readPath) vectorOf(ctx context.Context, peer p2p.NodeID, p store.Parti
 }
 
 // fetchAll fetches what a peer has now.
-func (rp *readPath) fetchAll(ctx context.Context, peer p2p.NodeID, p store.Partition) error {
-	theirs, err := rp.vectorOf(ctx, peer, p)
+func (rp *readPath) fetchAll(ctx context.Context, v voter) error {
+	theirs, err := rp.vectorOf(ctx, v)
 	if err != nil {
 		return err
 	}
-	return rp.fetchMissing(ctx, peer, p, theirs)
+	return rp.fetchMissing(ctx, v.node, v.partition, theirs)
 }
 
 func (rp *readPath) fetchMissing(ctx context.Context, peer p2p.NodeID, p store.Partition, theirs *causal.Vector) error {

@@ -51,6 +51,9 @@ type vecsReply struct {
 	Unprepared bool `cbor:"5,keyasint,omitempty"`
 	// LastRival is the result of ballot.vote, or 0 from a build that does not vote.
 	LastRival time.Duration `cbor:"6,keyasint,omitempty"`
+	// Ring is the digest of the peer's view throughout its answer, or 0 from such a build.
+	Ring      uint64            `cbor:"7,keyasint,omitempty"`
+	NonVoting []store.Partition `cbor:"8,keyasint,omitempty"`
 }
 
 // answer is a peer's state of some partitions.
@@ -62,6 +65,9 @@ type answer struct {
 
 // ready reports whether the peer stores a partition and has caught up with it.
 func (a *answer) ready(p store.Partition) bool { return slices.Contains(a.reply.Ready, p) }
+
+// votes reports whether the peer's copy counts for a majority.
+func (a *answer) votes(p store.Partition) bool { return !slices.Contains(a.reply.NonVoting, p) }
 
 // keeps is like ready, but the peer may lack later writes because its disk is full. Two full nodes would
 // otherwise wait for each other before either could shed data.
@@ -138,7 +144,17 @@ func (ae *antiEntropy) handleVecs(_ context.Context, peer p2p.NodeID, request ve
 	if len(request.Partitions) != len(request.Vectors) || len(request.Partitions) > len(ae.partitions) {
 		return vecsReply{}, wire.ErrMalformed
 	}
-	var reply vecsReply
+	for {
+		place := ae.placement.Load()
+		if reply, err := ae.describe(place, peer, request); err != nil || ae.placement.Load() == place {
+			return reply, err
+		}
+	}
+}
+
+// describe is handleVecs under one placement.
+func (ae *antiEntropy) describe(place *placement, peer p2p.NodeID, request vecsRequest) (vecsReply, error) {
+	reply := vecsReply{Ring: place.ring.Digest()}
 	behind := kick{peer: peer}
 	isFull := sync.OnceValue(func() bool { return ae.engine.Stats().ReadOnly })
 	for i, id := range request.Partitions {
@@ -152,6 +168,9 @@ func (ae *antiEntropy) handleVecs(_ context.Context, peer p2p.NodeID, request ve
 		p := ae.partitions[id]
 		if request.Vote { // before the vector, which must have all that earlier coordinators have confirmed
 			reply.LastRival = p.ballot.vote(peer, time.Since(ae.started))
+		}
+		if ae.nonVoting.has(id) { // likewise
+			reply.NonVoting = append(reply.NonVoting, id)
 		}
 		wasComplete, mine := p.record().complete, p.snapshot()
 		if ae.stores(id) && !mine.Covers(theirs) {
@@ -172,7 +191,7 @@ func (ae *antiEntropy) handleVecs(_ context.Context, peer p2p.NodeID, request ve
 	if len(behind.partitions) > 0 {
 		ae.kicks.add(behind)
 	}
-	if request.Prepared && slices.ContainsFunc(request.Partitions, ae.placement.Load().willOwn) {
+	if request.Prepared && slices.ContainsFunc(request.Partitions, place.willOwn) {
 		reply.Unprepared = !ae.net.membership.IsPrepared()
 	}
 	return reply, nil

@@ -76,3 +76,43 @@ func TestAViewWithoutChangesKeepsItsEncoding(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAViewFollowsAnotherBySingleSteps(t *testing.T) {
+	active := ring.Member{Node: "a", State: ring.Active, Weight: 100}
+	in := func(m ring.Member, state ring.State) ring.Member {
+		m.State = state
+		return m
+	}
+	replacing := active.Announce(ring.Role{})
+	other := ring.Member{Node: "b", State: ring.Gone}
+	for name, c := range map[string]struct {
+		old, next ring.Member
+		follows   bool
+	}{
+		"no change":                     {replacing, replacing, true},
+		"an announcement":               {active, replacing, true},
+		"a completion":                  {replacing, replacing.Complete(), true},
+		"a completion and a new change": {replacing, replacing.Complete().Announce(active.Role()), true},
+		"a join begins":                 {other, in(active, ring.Joining), true},
+		"a join ends":                   {in(active, ring.Joining), active, true},
+		"a member is forgotten":         {active, in(active, ring.Gone), true},
+		"a skipped announcement":        {active, replacing.Complete(), false},
+		"a skipped join":                {other, active, false},
+		"a cancelled change":            {replacing, active, false},
+		"a cancelled departure":         {in(active, ring.Leaving), active, false},
+		"an overridden replacement":     {replacing.Complete(), active, false},
+	} {
+		old, next := ring.NewView(ring.Cluster{}), ring.NewView(ring.Cluster{})
+		old.Set(c.old)
+		if next.Set(c.next); next.Follows(old) != c.follows {
+			t.Errorf("%s: Follows is not %t", name, c.follows)
+		}
+	}
+	for copies, follows := range map[int]bool{5: true, 2: false} {
+		old := ring.NewView(ring.Cluster{})
+		old.AnnounceCopies(copies)
+		if old.Settled().Follows(old) != follows {
+			t.Errorf("a change to %d copies: Follows is not %t", copies, follows)
+		}
+	}
+}
