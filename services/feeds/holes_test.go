@@ -165,12 +165,21 @@ func TestOneOfTwoNodesStillSaysWhatDoesNotExist(t *testing.T) {
 func TestANodeThatIsCutOffDoesNotContinueAPageOfTheOthers(t *testing.T) {
 	simcluster.WithCommunity(t, 3, func(s *simcluster.Simulation) {
 		eve := s.SignUp(1, "eve")
-		s.Split()
-		s.Post(1, eve, "1")
-		path := "/api/v1/timelines/public?max_id=" + s.Post(1, eve, "2")
+		ida := s.SignUp(1, "ida")
 		s.Settle()
-		s.Equal("1", len(s.AppSees(1, nil, path)))
-		s.Expect(http.StatusServiceUnavailable, 0, nil, "GET", path, nil, nil)
+		s.Split()
+		s.Post(1, eve, "1 @ida #tag")
+		direct := map[string]any{"text": "@ida", "visibility": "direct"}
+		s.Expect(http.StatusCreated, 1, eve, "POST", "/v1/posts", direct, nil)
+		s.Settle()
+		cursor := "?max_id=" + s.Post(1, eve, "2")
+		s.Settle()
+		for path, items := range map[string]int{
+			"timelines/public": 1, "timelines/tag/tag": 1, "notifications": 2, "conversations": 1,
+		} {
+			s.Equal(fmt.Sprint(items), len(s.AppSees(1, ida, "/api/v1/"+path+cursor)))
+			s.Expect(http.StatusServiceUnavailable, 0, ida, "GET", "/api/v1/"+path+cursor, nil, nil)
+		}
 	})
 }
 

@@ -31,8 +31,8 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 	if s.watermarks.IsNear() { // the session may have accepted the sender of a new one
 		polled.PartitionOf = s.partitionOf
 	}
-	polled.AwaitCursor(ctx, pageReq.Cursor)
 	holes := paging.WatchHoles(ctx, s.watermarks)
+	polled.AwaitCursor(ctx, pageReq.Cursor)
 	all, err := s.inboxBelow(ctx, who, false, polled)
 	if err != nil {
 		return none, err

@@ -36,3 +36,10 @@ func (h *Holes) splitFrom() string {
 	}
 	return schema.Earliest(h.since)
 }
+
+// noteBelow tells the request if a split may have hidden items below an id.
+func (h *Holes) noteBelow(id string) {
+	if bound := h.splitFrom(); bound != "" && id >= bound && !fault.PassHoles.IsOn() {
+		h.request.NoteLate()
+	}
+}

@@ -51,22 +51,23 @@ func (p Polled) mayRequire(r *store.Request) bool {
 	return p.Reader != "" || p.PartitionOf != nil && r.HasSession()
 }
 
-// AwaitCursor waits until the list is complete below an id that another node may have shown. It reports false for
-// any other cursor.
+// AwaitCursor waits until the list is complete below an id that another node may have shown, or tells the request that
+// a split may hide items there. It reports false for any other cursor.
 func (p Polled) AwaitCursor(ctx context.Context, cursor string) bool {
 	at := social.TimeOf(cursor)
 	if p.Watermarks == nil || at.IsZero() || at.After(p.Watermarks.Now()) {
 		return false
 	}
+	holes := WatchHoles(ctx, p.Watermarks)
 	if !p.Watermarks.Current(p.Depth).After(at) {
 		p.Watermarks.Await(ctx, p.Depth, at, true)
 	}
+	holes.noteBelow(cursor)
 	return true
 }
 
 // BelowWatermark returns what scan does, which is like Timeline.Scan, without the items above the list's watermark.
-// It tells the request if a split may hide items below those, or below the cursor of an older page. It only affects
-// the requests of clients.
+// It tells the request if a split may hide items below those. It only affects the requests of clients.
 func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, after string, older bool, limit int,
 	scan func(after string, limit int) ([]T, error)) ([]T, error) {
 	r := store.RequestOf(ctx)
@@ -78,11 +79,8 @@ func BelowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, a
 		r.BeginAgain() // the watermark may have left out a source that has failed since the request began
 		return scan(after, limit)
 	})
-	bound := holes.splitFrom()
-	isAbove := func(item T) bool { return idOf(item) >= bound }
-	isBelowShown := older && after > bound && !social.TimeOf(after).After(p.Watermarks.Now()) // by an earlier page
-	if bound != "" && !fault.PassHoles.IsOn() && (isBelowShown || slices.ContainsFunc(found, isAbove)) {
-		r.NoteLate()
+	if len(found) > 0 {
+		holes.noteBelow(max(idOf(found[0]), idOf(found[len(found)-1])))
 	}
 	return found, err
 }
@@ -120,16 +118,30 @@ func belowWatermark[T any](ctx context.Context, p Polled, idOf func(T) string, a
 		}
 	}
 	isHeldBack := func(item T) bool { return idOf(item) >= raised && (!older || idOf(item) < misdated) }
-	switch found = slices.DeleteFunc(slices.Clone(found), isHeldBack); {
-	case raised == mark && (!older || isAll || len(found) >= limit):
-		return found[:min(len(found), limit)], nil
+	page := slices.DeleteFunc(slices.Clone(found), isHeldBack)
+	switch {
+	case raised == mark && (!older || isAll || len(page) >= limit):
+		return page[:min(len(page), limit)], nil
 	case older:
-		found = slices.DeleteFunc(found, func(item T) bool { return idOf(item) < misdated })
-		rest, err := scan(raised, limit-len(found))
-		return append(found, rest...), err
+		page = slices.DeleteFunc(page, func(item T) bool { return idOf(item) < misdated })
+		var rest []T
+		rest, err = scan(raised, limit-len(page))
+		page = append(page, rest...)
+	default:
+		page, err = scan(after, limit)
+		page = slices.DeleteFunc(slices.Clone(page), isHeldBack)
 	}
-	found, err = scan(after, limit)
-	return slices.DeleteFunc(slices.Clone(found), isHeldBack), err
+	isGone := func(item T) bool { return p.requires(r, idOf(item)) && lacks(page, idOf, idOf(item), older, limit) }
+	if err == nil && slices.ContainsFunc(slices.DeleteFunc(slices.Clone(found), isHeldBack), isGone) {
+		return belowWatermark(ctx, p, idOf, after, older, limit, scan) // it may have been merged into a newer one
+	}
+	return page, err
+}
+
+// lacks reports whether a page reaches as far as an id, but does not have it.
+func lacks[T any](page []T, idOf func(T) string, id string, older bool, limit int) bool {
+	reaches := len(page) < limit || len(page) > 0 && id > idOf(page[len(page)-1]) == older
+	return reaches && !slices.ContainsFunc(page, func(item T) bool { return idOf(item) == id })
 }
 
 // searchChunk is how many items search scans at once.

@@ -67,3 +67,33 @@ func TestAPageNeverHoldsBackTheReadersOwnItem(t *testing.T) {
 		}
 	}
 }
+
+func TestAPageHasTheReadersOwnItemIfThatIsMergedWhileItWaits(t *testing.T) {
+	for _, older := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			marks := watermark.New(time.Now)
+			go marks.Run(t.Context(), alone{})
+			time.AfterFunc(2*time.Second, marks.Begin(watermark.Writing).End)
+			first := social.NewID(1, time.Now())
+			time.Sleep(time.Second)
+			marks.Begin(watermark.Writing) // holds the second one back
+			second, merged := social.NewID(1, time.Now()), time.Now().Add(time.Millisecond)
+			scan := func(after string, _ int) ([]string, error) {
+				id := second
+				if time.Now().Before(merged) {
+					id = first
+				}
+				if after != "" && id > after == older {
+					return nil, nil
+				}
+				return []string{id}, nil
+			}
+			ctx := store.WithRequest(t.Context(), &store.Request{Brief: true})
+			polled := paging.Polled{Watermarks: marks, Reader: social.NewID(1, time.Now())}
+			got, err := paging.BelowWatermark(ctx, polled, func(id string) string { return id }, "", older, 20, scan)
+			if err != nil || !slices.Equal(got, []string{second}) {
+				t.Errorf("older=%t: the page is %v, %v; want %s", older, got, err, second)
+			}
+		})
+	}
+}
