@@ -36,7 +36,7 @@ type base struct {
 
 func newBase(cfg Config) *base {
 	b := &base{cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(), known: make(chan struct{})}
-	b.pacer = &pacer{started: b.started}
+	b.pacer, b.nonVoting.changing = &pacer{started: b.started}, make(chan struct{}, 1)
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	return b
 }

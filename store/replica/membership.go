@@ -113,8 +113,7 @@ func (rm *ringMember) installWith(v *ring.View, b store.Batch, isFounder bool) e
 		return err
 	}
 	next := newPlacement(ring.New(v), rm.cfg.Self)
-	rm.nonVoting.changing.Lock()
-	defer rm.nonVoting.changing.Unlock()
+	defer rm.nonVoting.lock()()
 	var nonVoting []store.Partition
 	if !isFounder {
 		nonVoting = rm.nonVoting.after(rm.placement.Load(), next)

@@ -21,8 +21,13 @@ import (
 
 // nonVoting lists the partitions whose copy on this node has no vote yet.
 type nonVoting struct {
-	changing sync.Mutex                        // held until a new list is durable, and its placement installed
+	changing chan struct{}                     // full until a new list is durable, and its placement installed
 	list     atomic.Pointer[[]store.Partition] // ascending
+}
+
+func (n *nonVoting) lock() (unlock func()) {
+	n.changing <- struct{}{}
+	return func() { <-n.changing }
 }
 
 func (n *nonVoting) all() []store.Partition {
@@ -50,7 +55,7 @@ func (n *nonVoting) load(snapshot store.Snapshot) error {
 	return nil
 }
 
-// commit stores a new list together with a batch. The caller holds changing.
+// commit stores a new list together with a batch. The caller holds the lock.
 func (n *nonVoting) commit(ctx context.Context, engine store.Engine, list []store.Partition, b store.Batch) error {
 	b.Essential = true
 	b.Put(metaKey(metaNonVoting), must(cbor.Marshal(list)))
@@ -203,8 +208,7 @@ func (rp *readPath) fetchAnswered(peer p2p.NodeID, a *answer, i int) bool {
 
 // grantVotes does nothing if the placement has changed.
 func (rp *readPath) grantVotes(place *placement, ps []store.Partition) {
-	rp.nonVoting.changing.Lock()
-	defer rp.nonVoting.changing.Unlock()
+	defer rp.nonVoting.lock()()
 	if rp.placement.Load() != place {
 		return
 	}
