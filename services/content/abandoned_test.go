@@ -1,6 +1,7 @@
 package content_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -51,6 +53,33 @@ func TestAnAbandonedEditDoesNotOverwriteALaterOne(t *testing.T) {
 		s.Expect(http.StatusOK, 0, ada, "PUT", path, map[string]string{"status": "third"}, nil)
 		resume()
 		s.HomeShows(0, ada, "third")
+	})
+}
+
+func TestAWriteDoesNotBeginLongAfterItsClientHasGivenUp(t *testing.T) {
+	t.Parallel()
+	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+		ada, ring := s.SignUp(0, "ada"), s.Nodes[0].Store().Ring()
+		owner := ring.Owners(ring.PartitionOf(schema.User(ada.ID).Slot))[0]
+		home := s.Nodes[slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Name == owner })]
+		path := "/v1/posts/" + s.Post(0, ada, "first")
+		s.Settle()
+		giveUp := func(method, path, body string) {
+			ctx, cancel := context.WithTimeout(s.T.Context(), 500*time.Millisecond)
+			defer cancel()
+			r := httptest.NewRequestWithContext(ctx, method, path, strings.NewReader(body))
+			r.Header = http.Header{"Authorization": {"Bearer " + ada.Session.Token}, "Content-Type": {"application/json"}}
+			home.Handler().ServeHTTP(httptest.NewRecorder(), r)
+		}
+		home.DB.Slow(6 * time.Second)
+		var requests sync.WaitGroup
+		requests.Go(func() { giveUp("PATCH", "/v1/users/me", `{"bio":"occupies the disk"}`) })
+		time.Sleep(100 * time.Millisecond)
+		home.DB.Slow(0)
+		giveUp("PATCH", path, `{"text":"abandoned"}`)
+		requests.Wait()
+		s.Settle()
+		s.HomeShows(0, ada, "first")
 	})
 }
 

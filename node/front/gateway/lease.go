@@ -64,16 +64,16 @@ func (f *forwarder) answerLease(ctx context.Context, _ p2p.NodeID, message []byt
 // lease is the store.Lease of a request.
 func (x *Exchange) lease(ctx context.Context, d time.Duration) (time.Time, error) {
 	f, a := x.gateway.forwarder, x.inbound
+	until := time.Now().Add(d) // before the checks, since the process may be stopped after them
 	if f.AwaitResumed(ctx); ctx.Err() != nil {
 		return time.Time{}, store.ErrAbandoned
 	}
 	if a == nil {
-		return time.Time{}, nil
-	}
-	if until := *a.until.Load(); until.IsZero() || time.Until(until) > d/2 {
 		return until, nil
 	}
-	until := time.Now().Add(d)
+	if granted := *a.until.Load(); granted.IsZero() || time.Until(granted) > d/2 {
+		return granted, nil
+	}
 	message, _ := cbor.Marshal(leaseRequest{a.request.Attempt, d}) // it can be encoded
 	ctx, cancel := context.WithTimeout(ctx, maxLease)
 	defer cancel()
