@@ -92,6 +92,9 @@ func (s *Service) once(who social.Identity, queue, key string) txn.Once {
 	if isBuiltin(queue) {
 		once.Scope = queue
 	}
+	if queue == social.PostsQueue || queue == social.HeldQueue {
+		once.Earlier = new(string)
+	}
 	return once
 }
 
@@ -199,6 +202,9 @@ func (b batch) derivedID(slot uint16, i int) string {
 	if in.Queue == social.PostsQueue {
 		// The id is the post's idempotency key, which may be remembered for longer than the job's.
 		of = append(of, strconv.FormatInt(in.RunAt.UnixMilli(), 10))
+	}
+	if earlier := b.once.Earlier; earlier != nil && *earlier != "" {
+		of = append(of, *earlier)
 	}
 	return social.DerivedID(slot, time.UnixMilli(int64(i)), of...)
 }

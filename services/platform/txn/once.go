@@ -31,6 +31,9 @@ type Once struct {
 	User  string // the acting user
 	Scope string // what the key is used for: equal keys of different scopes are independent
 	Key   string // from the client; if empty, every request performs the action
+	// Earlier, if not nil, makes the key last like that of a post, for a job that becomes one. When the key stands for a
+	// new request, Perform sets it to the id that the key last named.
+	Earlier *string
 }
 
 // Remember adds the key's row to the write that creates the object with the given id, which
@@ -73,11 +76,13 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 		case expired.Exists():
 			return made, err
 		}
-		expired = used
+		if expired = used; o.Earlier != nil {
+			*o.Earlier = string(lastUse(used).Value)
+		}
 	}
 }
 
-func (o Once) isOfPost() bool { return o.Scope == "" }
+func (o Once) isOfPost() bool { return o.Scope == "" || o.Earlier != nil }
 
 // conflictIfDeleted returns the result found for a key. It turns NotFound into a Conflict that says
 // the object was deleted.
