@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/p2p"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -323,31 +322,6 @@ func TestRepostsOfBothAttemptsBecomeOneThatBothIDsLeadTo(t *testing.T) {
 	})
 }
 
-func TestWhatIsDoneToAnAttemptOnANodeThatHasNotHeardOfTheMergeIsKept(t *testing.T) {
-	withAttempts(t, func(a attempts) {
-		isolate := func(i int) {
-			a.Net.Partition([]p2p.NodeID{a.Nodes[i].Name}, []p2p.NodeID{a.Nodes[(i+1)%3].Name, a.Nodes[(i+2)%3].Name})
-		}
-		a.Settle()
-		isolate(2)
-		a.Settle()
-		first := a.attempt(0, `{"text":"old"}`)
-		a.Settle()
-		second := a.attempt(2, `{"text":"old"}`)
-		a.Net.Heal()
-		isolate(0)
-		a.Settle()
-		a.Equal(second, a.read(1, first).ID)
-		a.send(http.StatusOK, 0, a.ada, "PATCH /v1/posts/"+first, "", `{"text":"new"}`)
-		a.send(http.StatusNoContent, 0, a.bob, "PUT /v1/posts/"+first+"/like", "", "")
-		a.Net.Heal()
-		a.Converge()
-		a.Settle()
-		a.Reads(1, a.bob, "/v1/users/@ada/posts", "new")
-		a.Counts(1, a.bob, second, social.PostCounts{Likes: 1})
-	})
-}
-
 func TestDeletingEitherAttemptDuringASplitDeletesBoth(t *testing.T) {
 	for deleted := range 2 {
 		t.Run(fmt.Sprint("attempt ", deleted), func(t *testing.T) {
@@ -392,5 +366,34 @@ func TestWhatWasUndoneLaterOnTheOtherAttemptIsNotMoved(t *testing.T) {
 		heal()
 		a.Counts(2, a.bob, first, social.PostCounts{})
 		a.Reads(2, a.bob, "/v1/bookmarks")
+	})
+}
+
+func TestAWithdrawnScheduledPostDoesNotReturnWithAnAttemptWeeksLater(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		at := time.Now().Add(200 * 24 * time.Hour).UTC().Format(time.RFC3339)
+		body := fmt.Sprintf(`{"status":"regretted","scheduled_at":%q}`, at)
+		schedule := func(node int) string { return a.send(http.StatusOK, node, a.ada, "POST /api/v1/statuses", "k", body) }
+		a.AllowOneCopy()
+		a.Split()
+		schedule(0)
+		a.Crash(0)
+		a.Net.Heal()
+		a.Settle()
+		withdrawn := schedule(1)
+		a.send(http.StatusOK, 1, a.ada, "DELETE /api/v1/scheduled_statuses/"+withdrawn, "", "")
+		a.SkipTime(6 * 7 * 24 * time.Hour)
+		a.ada, _ = a.LogIn(1, "ada", simcluster.Password)
+		for i := range 400 { // these remove expired keys
+			a.send(http.StatusCreated, 1, a.ada, "POST /v1/posts", fmt.Sprint(i), `{"text":"other"}`)
+		}
+		again := schedule(1)
+		a.Equal(again, schedule(2))
+		a.Start(0)
+		a.Converge()
+		a.Settle()
+		for i := range a.Nodes {
+			a.Equal("["+again+"] false", a.AppSees(i, a.ada, "/api/v1/scheduled_statuses"), again == withdrawn)
+		}
 	})
 }

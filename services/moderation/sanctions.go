@@ -62,7 +62,7 @@ func (s *Service) sanction(ctx, tx context.Context, a social.Action, m target, k
 	case s.Policy.HasFederated(ctx):
 		ms = schema.Amend(m.content.asPost(), a.CreatedAt, fields...)
 	default:
-		ms = append(ms, schema.Set(key, fields...))
+		ms = append(ms, schema.ChangePost(m.content.asPost(), fields...)...)
 	}
 	return ms, []store.FieldValue{schema.Sanctions(listed)}, nil
 }

@@ -128,7 +128,7 @@ func (s *Service) updatePost(ctx context.Context, m schema.Medium) ([]store.Muta
 		}
 	}
 	if s.cfg.HasFederated == nil || !s.cfg.HasFederated(ctx) {
-		return []store.Mutation{schema.Set(schema.Post(p.ID), schema.MediaFields(p.Media)...)}, nil
+		return schema.ChangePost(p, schema.MediaFields(p.Media)...), nil
 	}
 	return schema.Amend(p, s.cfg.Now(), schema.MediaFields(p.Media)...), nil
 }

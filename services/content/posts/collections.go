@@ -103,9 +103,8 @@ func (s *Service) Unpin(ctx context.Context, who social.Identity, id string) err
 }
 
 func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
-	return s.mark(ctx,
-		schema.Set(schema.Post(p.ID), schema.Flag(schema.FieldPinned, op == store.Put)),
-		store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: op})
+	ms := schema.ChangePost(p, schema.Flag(schema.FieldPinned, op == store.Put))
+	return s.mark(ctx, append(ms, store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: op})...)
 }
 
 // listed returns a page of the posts referenced by a family's rows under a user or post, newest

@@ -41,6 +41,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 		}
 		edit[1].Fields = append(edit[1].Fields, store.FieldValue{ID: schema.FieldReplaced, Value: schema.Document(detailsOf(stored))})
 		edit[1].Fields = append(edit[1].Fields, s.federates(ctx, p)...)
+		edit = append(edit, schema.ChangedAttempt(stored, edit[0].Fields)...)
 		if stored.Poll != nil || p.Poll != nil || stored.QuotePolicy != p.QuotePolicy { // the next vote or quote depends on it
 			err = consistency.WriteEverywhere(tx, s.rows, store.Write{Mutations: edit})
 		} else {

@@ -3,6 +3,7 @@ package posts
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"grapevine/services/platform/consistency"
@@ -58,7 +59,15 @@ func (s *Service) unmark(ctx context.Context, who social.Identity, id string, ke
 	if err != nil {
 		return err
 	}
-	return cmp.Or(s.unmarkAll(ctx, who, []string{id}, key), unseen)
+	removal := store.Mutation{Key: key(who.User, id), Op: store.Remove, If: store.IfExists}
+	if err = s.mark(ctx, removal); !errors.Is(err, store.ErrNotFound) {
+		return cmp.Or(err, unseen)
+	}
+	moved, err := s.movedFrom(ctx, removal.Key)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(s.unmarkAll(ctx, who, append(schema.Others(moved), id), key), unseen)
 }
 
 func (s *Service) unmarkAll(

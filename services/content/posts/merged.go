@@ -60,6 +60,30 @@ func (s *Service) stored(ctx context.Context, id string) (*view, error) {
 	})
 }
 
+// movedFrom returns the likes, bookmarks or reposts that were moved from some keys. The node that has them may not have
+// heard of the merge, so they are looked for among those of the posts that may be later attempts.
+func (s *Service) movedFrom(ctx context.Context, keys ...store.Key) (moved []store.Entry, _ error) {
+	const chunk = 200
+	for _, k := range keys {
+		user, attempt, _ := schema.Split(k)
+		for after := attempt; ; {
+			found, err := s.rows.Scan(ctx, schema.Of(k.Family, user, after, false, chunk))
+			if err != nil {
+				return nil, fmt.Errorf("read what was moved from post %s: %w", attempt, err)
+			}
+			for _, e := range found {
+				if after = schema.Other(e.Key); schema.WasMovedFrom(e.Row, attempt) {
+					moved = append(moved, e)
+				}
+			}
+			if len(found) < chunk || !schema.MayBeAttempts(attempt, after) {
+				break
+			}
+		}
+	}
+	return moved, nil
+}
+
 // addMerged fills the places in seen whose IDs were merged into a post that it lacks.
 func (s *Service) addMerged(ctx context.Context, viewer social.Identity, ids []string, seen []resolved) error {
 	var ranges []store.Range

@@ -62,7 +62,7 @@ func (s *Service) SetReplyPolicy(ctx context.Context, who social.Identity, id st
 
 // writePolicy changes who may quote or answer a post, on all nodes and on other servers.
 func (s *Service) writePolicy(ctx, tx context.Context, p social.Post, m store.Mutation) error {
-	ms := []store.Mutation{m}
+	ms := schema.ChangePost(p, m.Fields...)
 	if p.Visibility.Open() && !p.LocalOnly && s.federation != nil && s.federation.On(ctx) { // fan-out does not see this change
 		ms = append(ms, schema.FederationJob{Actor: p.Author, Kind: schema.SendEdit, Subject: p.ID}.Put())
 	}

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -153,10 +154,7 @@ func (s *Service) Unrepost(ctx context.Context, who social.Identity, id string) 
 	if err != nil {
 		return err
 	}
-	if err := s.removeReposts(ctx, who, id); err != nil {
-		return err
-	}
-	return unseen
+	return cmp.Or(s.removeReposts(ctx, who, id), unseen)
 }
 
 // removeReposts removes all of who's reposts of a post; there are two if both sides of a network
@@ -170,8 +168,18 @@ func (s *Service) removeReposts(ctx context.Context, who social.Identity, origin
 		ms := slices.Concat(
 			schema.Unrepost(schema.Reposted(who.User, original), rows[0]),
 			schema.Unrepost(schema.PrivatelyReposted(who.User, original), rows[1]))
+		named := slices.Concat(schema.RepostsIn(rows[0]), schema.RepostsIn(rows[1]))
+		if len(named) == 0 {
+			moved, err := s.movedFrom(tx, repostKeys(who, original)...)
+			if err != nil {
+				return err
+			}
+			for _, e := range moved {
+				ms, named = append(ms, schema.Unrepost(e.Key, e.Row)...), append(named, schema.RepostsIn(e.Row)...)
+			}
+		}
 		for _, id := range further {
-			if !slices.ContainsFunc(slices.Concat(rows[0].Births, rows[1].Births), func(b crdt.Birth) bool { return string(b.Value) == id }) {
+			if !slices.Contains(named, id) {
 				ms = append(ms, schema.PostRemoval(who.User, id)...)
 			}
 		}

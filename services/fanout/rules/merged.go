@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"grapevine/crdt"
+	"grapevine/crdt/hlc"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
@@ -75,11 +76,7 @@ func (d *derivation) replacement(ctx context.Context, e store.Entry, to string) 
 	if err != nil || there.Exists() {
 		return nil, err
 	}
-	ms := []store.Mutation{copyOf(e.Row, moved)}
-	if e.Key.Family == schema.FamilyEdit {
-		return ms, d.lateEdit(ctx, e.Row, to)
-	}
-	return ms, nil
+	return []store.Mutation{copyOf(e.Row, moved)}, nil
 }
 
 // copyOf returns the mutation that puts an existing row's value and fields under another key.
@@ -125,7 +122,12 @@ func (d *derivation) movedAction(ctx context.Context, old, moved store.Key) ([]s
 	if err = cmp.Or(unread, err); err != nil || !action.Exists() {
 		return nil, err
 	}
-	there := found[0]
+	there, _ := schema.SplitUndone(found[0], func(attempt string) hlc.Timestamp {
+		if attempt != schema.First(old) {
+			return 0
+		}
+		return action.RemovedAt
+	})
 	var ms []store.Mutation
 	if !there.Exists() && there.RemovedAt < action.Time() { // otherwise it was done, or undone since, on that post
 		ms = []store.Mutation{movedSource(action, old, source)}
@@ -151,31 +153,15 @@ func (d *derivation) movedAction(ctx context.Context, old, moved store.Key) ([]s
 // movedSource is copyOf for an action whose reverse index row was old. The copy causes the same notification.
 func movedSource(action crdt.Row, old, source store.Key) store.Mutation {
 	m := copyOf(action, source)
+	isOutdated := func(f store.FieldValue) bool { return f.ID == schema.FieldMoved || f.ID == schema.FieldMovedFrom }
+	m.Fields = slices.DeleteFunc(m.Fields, isOutdated)
+	if schema.KindOf(source.Family).Switched {
+		m.Fields = append(m.Fields, schema.MovedFrom(store.Entry{Key: otherSide(old), Row: action}))
+	}
 	if notifies(old) {
 		cause := schema.CauseOf(action)
 		cause.Attempt = cmp.Or(cause.Attempt, schema.First(old))
-		m.Fields = slices.DeleteFunc(m.Fields, func(f store.FieldValue) bool { return f.ID == schema.FieldMoved })
 		m.Fields = append(m.Fields, store.FieldValue{ID: schema.FieldMoved, Value: schema.EncodeCause(cause)})
 	}
 	return m
-}
-
-// lateEdit gives a post the text of an edit row, if that was written after its own. The edit was then made
-// on a node that had not heard of the merge.
-func (d *derivation) lateEdit(ctx context.Context, edit crdt.Row, to string) error {
-	post, err := d.getFromAnyOwner(schema.Post(to))
-	if err != nil || !post.Exists() {
-		return err
-	}
-	p, unread := schema.DecodePost(to, post)
-	revision, err := schema.DecodeEdit(edit)
-	if err = cmp.Or(unread, err); err != nil || p.EditedAt != nil && !revision.At.After(*p.EditedAt) {
-		return err
-	}
-	last, _ := edit.Last()
-	m := schema.Set(schema.Post(to), store.FieldValue{ID: schema.FieldEdit, Value: last.Value})
-	if mentions, ok := edit.Field(schema.FieldEditMentions); ok {
-		m.Fields = append(m.Fields, store.FieldValue{ID: schema.FieldEditMentions, Value: mentions.Value})
-	}
-	return d.set(ctx, m)
 }

@@ -61,8 +61,11 @@ func FormerIDs(post crdt.Row) []string { return strings.Fields(TextOf(post, Fiel
 func MergedInto(attempt string) store.Range { return Of(FamilyMergedInto, attempt, "", true, 1) }
 
 // Reconcile is the replica.Config.Reconcile that leaves one attempt of a post, of a message in a channel, or of the
-// report on a held post. It returns the mutations that end one of the others.
+// report on a held post. It returns the mutations that end one of the others, or carry over what was done to it.
 func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.Row) []store.Mutation {
+	if ms := settleMoved(changed, get); len(ms) > 0 {
+		return ms
+	}
 	key := changed
 	if k, isAttempt := keyOfAttempt(changed); isAttempt { // it can arrive or change after the row of its key
 		key = store.Entry{Key: k, Row: get(k)}
@@ -70,7 +73,13 @@ func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.
 	if key.Key.Family != FamilyIdempotency || len(key.Row.Births) < 2 || fault.KeepAttempts.IsOn() {
 		return nil
 	}
-	for _, ids := range slices.DeleteFunc(requestsIn(key), func(ids []string) bool { return len(ids) == 1 }) {
+	for _, ids := range requestsIn(key) {
+		if ms := forgetChanges(key, ids); len(ms) > 0 {
+			return ms
+		}
+		if len(ids) == 1 {
+			continue
+		}
 		if ms := duplicateReports(ids, get); len(ms) > 0 {
 			return ms
 		}
@@ -116,7 +125,7 @@ func duplicateReports(ids []string, get func(store.Key) crdt.Row) (ms []store.Mu
 func (v ClusterVersion) settle(key store.Entry, ids []string, get func(store.Key) crdt.Row) []store.Mutation {
 	author := First(key.Key)
 	stays, isDeleted := keptAttempt(key.Row, ids)
-	others := slices.DeleteFunc(ids, func(id string) bool { return id == stays })
+	others := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == stays })
 	kept, missing := attemptOf(stays, get)
 	merges := missing == nil && v.Enables(mergedAttempts)
 	for _, id := range others {
@@ -131,11 +140,14 @@ func (v ClusterVersion) settle(key store.Entry, ids []string, get func(store.Key
 			return other.removal(stays, func(file string) bool { return get(PostMedia(stays, file)).Exists() })
 		}
 	}
-	former := FormerIDs(kept.row)
-	if all := slices.Compact(slices.Sorted(slices.Values(append(others, former...)))); merges && len(all) > len(former) {
-		return []store.Mutation{Set(Post(stays), Text(FieldFormerIDs, strings.Join(all, " ")))}
+	switch former := FormerIDs(kept.row); {
+	case !merges:
+		return nil
+	case slices.ContainsFunc(others, func(id string) bool { return !slices.Contains(former, id) }):
+		ms, _ := kept.take(nil, others)
+		return ms
 	}
-	return nil
+	return kept.takeLateChanges(changesIn(key.Row, ids))
 }
 
 // requestsIn returns the IDs in the row of an idempotency key, ascending. Those within KeyLife of the first are the
@@ -203,33 +215,47 @@ func attemptOf(id string, get func(store.Key) crdt.Row) (a attempt, err error) {
 func (a attempt) mergeInto(kept attempt) []store.Mutation {
 	former, reverse, _ := Pair(FormerID(kept.ID, a.ID))
 	ms := []store.Mutation{{Key: former, Op: store.Put}, {Key: reverse, Op: store.Put}}
-	changes, media := Set(Post(kept.ID)), kept.Media
+	var changes []store.FieldValue
 	for _, f := range currentFields(a.row) {
 		theirs, _ := kept.row.Field(f.ID)
-		if isChange := f.Dot != f.Birth; !isChange || theirs.Dot != theirs.Birth && theirs.Time >= f.Time {
-			continue
+		if isChange := f.Dot != f.Birth; isChange && (theirs.Dot == theirs.Birth || theirs.Time < f.Time) {
+			changes = append(changes, store.FieldValue{ID: f.ID, Value: f.Value})
 		}
-		changes.Fields = append(changes.Fields, store.FieldValue{ID: f.ID, Value: f.Value})
+	}
+	taken, files := kept.take(changes, append(FormerIDs(a.row), a.ID))
+	shows := func(file string) bool { return slices.Contains(files, file) }
+	return slices.Concat(ms, taken, a.removal(kept.ID, shows, Text(FieldMergedInto, kept.ID)))
+}
+
+// take returns the mutations that give a post the changes of other attempts and their IDs, and the files that it
+// shows then.
+func (a attempt) take(changes []store.FieldValue, ids []string) (ms []store.Mutation, files []string) {
+	media := a.Media
+	for _, f := range changes {
 		switch f.ID {
 		case FieldMedia:
-			media = a.Media
+			media, _ = decodeMedia(f.Value, crdt.Row{}, nil) // this build has encoded it
 		case FieldPinned:
-			pin := store.Mutation{Key: Pinned(a.Author, kept.ID), Op: store.Remove}
-			if a.Pinned {
+			pin := store.Mutation{Key: Pinned(a.Author, a.ID), Op: store.Remove}
+			if len(f.Value) > 0 {
 				pin.Op = store.Put
 			}
 			ms = append(ms, pin)
 		}
 	}
-	shows := func(file string) bool {
-		return slices.ContainsFunc(media, func(m social.Media) bool { return m.ID == file })
+	for _, m := range media {
+		files = append(files, m.ID)
 	}
-	for _, m := range kept.Media {
-		if !shows(m.ID) {
-			ms = append(ms, EndMedia(PostMedia(kept.ID, m.ID))...)
+	for _, m := range a.Media {
+		if !slices.Contains(files, m.ID) {
+			ms = append(ms, EndMedia(PostMedia(a.ID, m.ID))...)
 		}
 	}
-	return slices.Concat(ms, []store.Mutation{changes}, a.removal(kept.ID, shows, Text(FieldMergedInto, kept.ID)))
+	ids = slices.Compact(slices.Sorted(slices.Values(slices.Concat(ids, FormerIDs(a.row)))))
+	changes = slices.DeleteFunc(changes, func(f store.FieldValue) bool { return f.ID == FieldFormerIDs })
+	changes = append(changes, Text(FieldFormerIDs, strings.Join(ids, " ")))
+	slices.SortFunc(changes, func(f, g store.FieldValue) int { return cmp.Compare(f.ID, g.ID) })
+	return append(ms, Set(Post(a.ID), changes...)), files
 }
 
 // removal returns the mutations that delete an attempt, and leave to another the files that this keeps. The

@@ -134,6 +134,8 @@ var (
 	FieldOfPost = field(Field{Number: 4, Name: "of a post", Feature: mergedAttempts}, FamilyIdempotency)
 	// The attempt that this birth names was deleted.
 	FieldDeletedAttempt = field(Field{Number: 5, Name: "deleted attempt", Feature: mergedAttempts}, FamilyIdempotency)
+	// The fields that were set on the attempt that this birth names.
+	FieldChangedAttempt = field(Field{Number: 6, Name: "changed attempt", Feature: mergedAttempts}, FamilyIdempotency)
 
 	FamilyReach = family(Kind{Number: 19, Name: "changes of visibility", Key: Parts{userID("user"), label("what")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Essential: true,

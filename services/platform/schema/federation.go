@@ -95,10 +95,11 @@ func FormerFollowers(member string, limit int) store.Range {
 // Other servers apply only an update with a later time, so a post that they may have gets one, and a job that sends it.
 func Amend(p social.Post, now time.Time, fields ...store.FieldValue) []store.Mutation {
 	if p.LocalOnly || p.Origin != nil {
-		return []store.Mutation{Set(Post(p.ID), fields...)}
+		return ChangePost(p, fields...)
 	}
 	at := p.NextUpdate(slices.MaxFunc([]time.Time{now, p.CreatedAt.Add(time.Millisecond)}, time.Time.Compare))
-	return []store.Mutation{Set(Post(p.ID), append(fields, Time(FieldAmended, at))...), FederationJob{Actor: p.Author, Kind: SendEdit, Subject: p.ID}.Put()}
+	send := FederationJob{Actor: p.Author, Kind: SendEdit, Subject: p.ID}
+	return append(ChangePost(p, append(fields, Time(FieldAmended, at))...), send.Put())
 }
 
 // SigningKey is the key of an account's encrypted private key.

@@ -1,0 +1,185 @@
+package schema
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
+	"grapevine/crdt/hlc"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A node that has not heard of a merge can still change the attempt that is gone, or undo a like of it. Either meets a
+// row that has ended. So a change is also a birth of the key's row, and a moved like names the row that it came from.
+
+// ChangePost returns the mutations that set fields of a post, or of the post that it has been merged into. The first
+// is that of its row.
+func ChangePost(p social.Post, fields ...store.FieldValue) []store.Mutation {
+	return append([]store.Mutation{Set(Post(p.ID), fields...)}, ChangedAttempt(p, fields)...)
+}
+
+// ChangedAttempt returns the other mutations of ChangePost, if any.
+func ChangedAttempt(p social.Post, fields []store.FieldValue) []store.Mutation {
+	if p.KeyHash == "" || len(fields) == 0 {
+		return nil
+	}
+	values := map[uint8][]byte{}
+	for _, f := range fields {
+		values[f.ID] = f.Value
+	}
+	change := AddBirth(pair(FamilyIdempotency, p.Author, p.KeyHash), []byte(p.ID))
+	change.Fields = []store.FieldValue{{ID: FieldChangedAttempt, Value: encode(values)}}
+	return []store.Mutation{change}
+}
+
+// change is a birth that ChangedAttempt has added.
+type change struct {
+	crdt.Birth
+	fields map[uint8][]byte // without those that a later change sets too
+}
+
+// changesIn returns the changes of a request's attempts, latest first.
+func changesIn(key crdt.Row, ids []string) (changes []change) {
+	for _, b := range key.Births {
+		value, isChange := fieldOf(key, b, FieldChangedAttempt)
+		if c := (change{Birth: b}); isChange && slices.Contains(ids, string(b.Value)) {
+			_ = decoding.Unmarshal(value, &c.fields) // a malformed one changes nothing
+			changes = append(changes, c)
+		}
+	}
+	slices.SortFunc(changes, func(a, b change) int { return cmp.Or(cmp.Compare(b.Time, a.Time), b.Dot.Compare(a.Dot)) })
+	for i, later := range changes {
+		for _, c := range changes[i+1:] {
+			maps.DeleteFunc(c.fields, func(id uint8, _ []byte) bool { _, isSet := later.fields[id]; return isSet })
+		}
+	}
+	return changes
+}
+
+// forgetChanges returns the mutation, if any, that ends the changes that are outdated, or all if the post is deleted.
+func forgetChanges(key store.Entry, ids []string) []store.Mutation {
+	_, isDeleted := keptAttempt(key.Row, ids)
+	var ends []causal.Dot
+	for _, c := range changesIn(key.Row, ids) {
+		if isDeleted || len(c.fields) == 0 {
+			ends = append(ends, c.Dot)
+		}
+	}
+	if ends == nil {
+		return nil
+	}
+	return []store.Mutation{{Key: key.Key, Op: store.Remove, Ends: ends}}
+}
+
+// takeLateChanges returns the mutations, if any, that give a post the changes of the attempts that were merged into it
+// without them.
+func (a attempt) takeLateChanges(changes []change) []store.Mutation {
+	merge, _ := a.row.Field(FieldFormerIDs)
+	var fields []store.FieldValue
+	var from []string
+	isNew := false
+	for _, c := range changes {
+		if !slices.Contains(FormerIDs(a.row), string(c.Value)) {
+			continue
+		}
+		from = append(from, string(c.Value))
+		for _, id := range slices.Sorted(maps.Keys(c.fields)) {
+			// What a merge has copied is as old as its original, which is not the latest change.
+			if has, _ := a.row.Field(id); has.Dot == has.Birth || has.Dot == merge.Dot || has.Time < c.Time {
+				fields = append(fields, store.FieldValue{ID: id, Value: c.fields[id]})
+				isNew = isNew || !bytes.Equal(has.Value, c.fields[id])
+			}
+		}
+	}
+	if !isNew {
+		return nil
+	}
+	ms, files := a.take(fields, FormerIDs(a.row))
+	slices.Sort(from)
+	for _, id := range slices.Compact(from) {
+		ms = append(ms, store.Mutation{Key: Pinned(a.Author, id), Op: store.Remove, OnlySeen: true})
+		for _, file := range files {
+			ms = append(ms, store.Mutation{Key: PostMedia(id, file), Op: store.Remove})
+		}
+	}
+	for _, file := range files {
+		ms = append(ms, UseMedia(PostMedia(a.ID, file))...)
+	}
+	return ms
+}
+
+// movedFrom is an element of FieldMovedFrom.
+type movedFrom struct {
+	_       struct{} `cbor:",toarray"`
+	Attempt string
+	At      hlc.Timestamp // of the action on it
+}
+
+func movesOf(action crdt.Row, b crdt.Birth) (moves []movedFrom) {
+	if value, isMoved := fieldOf(action, b, FieldMovedFrom); isMoved {
+		_ = decoding.Unmarshal(value, &moves) // a malformed one names no attempt
+	}
+	return moves
+}
+
+// MovedFrom returns the field for the copy of a like, bookmark or repost of an attempt.
+func MovedFrom(action store.Entry) store.FieldValue {
+	last, _ := action.Row.Last()
+	moves := append(movesOf(action.Row, last), movedFrom{Attempt: Other(action.Key), At: last.Time})
+	return store.FieldValue{ID: FieldMovedFrom, Value: encode(moves)}
+}
+
+// WasMovedFrom reports whether a like, bookmark or repost was first made on an attempt.
+func WasMovedFrom(action crdt.Row, attempt string) bool {
+	return slices.ContainsFunc(action.Births, func(b crdt.Birth) bool {
+		return slices.ContainsFunc(movesOf(action, b), func(m movedFrom) bool { return m.Attempt == attempt })
+	})
+}
+
+// SplitUndone divides a like, bookmark or repost into the births that stand, and those that were moved from an attempt
+// on which they have been undone. removedAt returns the RemovedAt of the same action on an attempt.
+func SplitUndone(action crdt.Row, removedAt func(attempt string) hlc.Timestamp) (stands, undone crdt.Row) {
+	stands = action
+	stands.Births = slices.DeleteFunc(slices.Clone(action.Births), func(b crdt.Birth) bool {
+		isUndone := slices.ContainsFunc(movesOf(action, b), func(m movedFrom) bool { return removedAt(m.Attempt) >= m.At })
+		if isUndone {
+			undone.Births = append(undone.Births, b)
+		}
+		return isUndone
+	})
+	return stands, undone
+}
+
+// settleMoved returns the mutations, if any, that end a like, bookmark or repost whose original has been undone, or the
+// original of one that stands. So no node has both, and removes only the original.
+func settleMoved(action store.Entry, get func(store.Key) crdt.Row) []store.Mutation {
+	k := action.Key
+	isRepost := k.Family == FamilyReposted || k.Family == FamilyPrivatelyReposted
+	if !isRepost && k.Family != FamilyLiked && k.Family != FamilyBookmarked || !IsSet(action.Row, FieldMovedFrom) {
+		return nil
+	}
+	on := func(attempt string) store.Key { return pair(k.Family, First(k), attempt) }
+	_, undone := SplitUndone(action.Row, func(attempt string) hlc.Timestamp { return get(on(attempt)).RemovedAt })
+	if undone.Exists() {
+		ms := []store.Mutation{RemoveAsRead(k, undone)}
+		for _, id := range RepostsIn(undone) {
+			if isRepost && get(Post(id)).Exists() {
+				ms = append(ms, RepostPostRemoval(k, id)...)
+			}
+		}
+		return ms
+	}
+	for _, b := range action.Row.Births {
+		for _, m := range movesOf(action.Row, b) {
+			original := get(on(m.Attempt))
+			if last, exists := original.Last(); exists && last.Time <= m.At {
+				return []store.Mutation{RemoveAsRead(on(m.Attempt), original)}
+			}
+		}
+	}
+	return nil
+}
