@@ -141,6 +141,36 @@ func TestANodeThatRestartsDuringASplitLearnsWhenThatBegan(t *testing.T) {
 	})
 }
 
+func TestASplitOutlastsARestartOfAllNodesUntilItHasHealed(t *testing.T) {
+	withTwoSides(t, func(w *twoSides) {
+		restartAll := func() {
+			for i := range w.Nodes {
+				w.Crash(i)
+			}
+			for i := range w.Nodes {
+				w.Start(i)
+			}
+		}
+		w.split()
+		hidden := w.hide(1)
+		time.Sleep(time.Minute)
+		restartAll()
+		w.Settle()
+		for _, a := range w.apps {
+			a.poll(w.Simulation, 0)
+		}
+		w.Net.Heal()
+		w.awaitLists(0, 10*time.Second, hidden)
+		w.Settle()
+		restartAll()
+		for i, n := range w.Nodes {
+			if since, _ := n.Store().Watermarks().Split(); !since.IsZero() && time.Since(since) > time.Minute {
+				w.T.Errorf("node %d starts with the split of %s", i, since)
+			}
+		}
+	})
+}
+
 func TestListsAreServedSoonAfterASplitUnderSteadyLoad(t *testing.T) {
 	withTwoSides(t, func(w *twoSides) {
 		var writers []*simcluster.Account

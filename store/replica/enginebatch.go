@@ -454,6 +454,7 @@ func (eb *engineBatch) finish(after uint64) error {
 			eb.out.Put(recordKey(p), rec.encode())
 		}
 	}
+	eb.putSplit()
 	if eb.clock > 0 {
 		eb.out.Put(metaKey(metaClock), binary.BigEndian.AppendUint64(nil, uint64(eb.clock)))
 	}

@@ -29,7 +29,9 @@ func (rp *readPath) runHealing() {
 	changed, stop := rp.stream.split.changed.subscribe()
 	defer stop()
 	for {
-		rp.stream.healing(rp.awaitHealed)
+		if rp.stream.healing(rp.awaitHealed) {
+			_ = rp.antiEntropy.applier.do(rp.ctx, barrier(make(chan error, 1))) // for putSplit, or else the next commit
+		}
 		select {
 		case <-changed:
 		case <-rp.ctx.Done():

@@ -2,11 +2,13 @@ package replica
 
 import (
 	"context"
+	"encoding/binary"
 	"slices"
 	"sync"
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/store"
 	"grapevine/store/watermark"
 )
 
@@ -23,6 +25,34 @@ type splitState struct {
 	// stopHealing ends the last call of healing, which then proves nothing.
 	stopHealing context.CancelFunc
 	hasHealed   bool // any split, since the start
+
+	stored int64 // the value of metaSplit; only the applier uses it
+}
+
+// loadSplit continues a split that had not healed when this node stopped.
+func (cs *changeStream) loadSplit(snapshot store.Snapshot) error {
+	value, _, err := snapshot.Get(metaKey(metaSplit))
+	if s := &cs.split; len(value) == 8 {
+		s.stored = int64(binary.BigEndian.Uint64(value))
+		s.since, s.isReal = time.UnixMicro(s.stored), true
+		cs.watermarks.SetSplit(s.since)
+	}
+	return err
+}
+
+// putSplit stores a split with the first change that is made during it, and deletes it after its healing. Nodes that
+// are only stopped one after another thus start without one.
+func (eb *engineBatch) putSplit() {
+	s, since := &eb.ap.stream.split, eb.ap.stream.splitForPeers()
+	switch {
+	case since == s.stored, since != 0 && len(eb.changes) == 0:
+		return
+	case since == 0:
+		eb.out.Delete(metaKey(metaSplit))
+	default:
+		eb.out.Put(metaKey(metaSplit), binary.BigEndian.AppendUint64(nil, uint64(since)))
+	}
+	eb.then = append(eb.then, func() { s.stored = since })
 }
 
 // noteReachability begins a split, or its healing.
@@ -79,8 +109,9 @@ func (cs *changeStream) adoptSplit(sinceMicros int64) {
 	}
 }
 
-// healing ends the split, if its members are reachable and prove returns before they are lost again.
-func (cs *changeStream) healing(prove func(context.Context)) {
+// healing ends the split, if its members are reachable and prove returns before they are lost again. It reports
+// whether it has.
+func (cs *changeStream) healing(prove func(context.Context)) bool {
 	ctx, cancel := context.WithCancel(cs.ctx)
 	defer cancel()
 	s := &cs.split
@@ -89,7 +120,7 @@ func (cs *changeStream) healing(prove func(context.Context)) {
 	s.stopHealing = cancel
 	s.mu.Unlock()
 	if !isDue {
-		return
+		return false
 	}
 	prove(ctx)
 	s.mu.Lock()
@@ -98,4 +129,5 @@ func (cs *changeStream) healing(prove func(context.Context)) {
 		s.since, s.isReal, s.hasHealed = time.Time{}, false, true
 		cs.watermarks.SetSplit(s.since)
 	}
+	return s.since.IsZero()
 }

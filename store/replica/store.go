@@ -157,6 +157,9 @@ func Open(cfg Config) (*Store, error) {
 	if err := cmp.Or(s.changeLog.load(), s.engine.View(s.localCopies.loadIndexProgress)); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
+	if err := s.engine.View(s.changeStream.loadSplit); err != nil {
+		return nil, fmt.Errorf("replica: %w", err)
+	}
 	isNewDisk := s.applier.identity.now().proven
 	if err := s.changeStream.openStream(isNewDisk); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
