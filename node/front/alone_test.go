@@ -91,15 +91,21 @@ func TestRepeatingARequestConfirmsNothingThatIsOnOneDisk(t *testing.T) {
 				}
 			}
 			s.Net.Partition([]p2p.NodeID{s.Nodes[home].Name}, others)
+			// The first attempt of these has ended what the others need.
+			gone := map[string]int{
+				"DELETE /v1/posts/OWN": http.StatusNotFound, "DELETE /v1/sessions/current": http.StatusUnauthorized,
+			}[r.method+" "+r.path]
 			for attempt := range 2 {
 				w := s.Send(home, eve, r.method, ids.Replace(r.path), ids.Replace(r.body))
-				if w.Code < 300 || attempt == 0 && w.Code != http.StatusServiceUnavailable {
+				if w.Code != http.StatusServiceUnavailable && (attempt == 0 || w.Code != gone) {
 					t.Errorf("attempt %d of %v: %d %.200s", attempt+1, r, w.Code, w.Body)
 				}
 			}
 			s.Net.Heal()
 			s.Converge()
-			s.Send(home, eve, r.method, ids.Replace(r.path), ids.Replace(r.body))
+			if w := s.Send(home, eve, r.method, ids.Replace(r.path), ids.Replace(r.body)); w.Code >= 300 && w.Code != gone {
+				t.Errorf("%v after the heal: %d %.200s", r, w.Code, w.Body)
+			}
 		}
 	})
 }

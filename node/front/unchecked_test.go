@@ -105,6 +105,7 @@ func TestAStreamEndsWhenItsTokenCannotBeCheckedAndWhenItCanAgain(t *testing.T) {
 			select {
 			case <-l.Ended:
 			case <-time.After(time.Minute):
+				t.Error("the stream has not ended")
 				l.Stop()
 			}
 			if !strings.Contains(l.Body(), `"reason":"unavailable"`) {

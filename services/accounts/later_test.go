@@ -1,6 +1,7 @@
 package accounts_test
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -21,11 +22,7 @@ func splitInHalves(s *simcluster.Simulation) (heal func()) {
 	s.Settle()
 	s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name, s.Nodes[1].Name}, []p2p.NodeID{s.Nodes[2].Name, s.Nodes[3].Name})
 	s.Settle()
-	return func() {
-		s.Net.Heal()
-		s.Converge()
-		s.Settle()
-	}
+	return s.Heal
 }
 
 // act sends a request from a device that has seen no writes, and lets a second pass.
@@ -40,7 +37,7 @@ func act(s *simcluster.Simulation, node int, who *simcluster.Account, method, pa
 func TestTheLaterOfSwitchingOnAndOffWinsAfterASplit(t *testing.T) {
 	for _, order := range [][2]string{{"PUT", "DELETE"}, {"DELETE", "PUT"}} {
 		for _, first := range []int{0, 2} {
-			t.Run(order[1], func(t *testing.T) {
+			t.Run(fmt.Sprint(order[1], " after node ", first), func(t *testing.T) {
 				inHalves(t, func(s *simcluster.Simulation) {
 					ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(0, "bob"), s.SignUp(0, "eve")
 					post, own := s.Post(0, bob, "hello"), s.Post(0, ada, "mine")
@@ -130,22 +127,29 @@ func TestARepeatedApprovalWinsOverAnEarlierRemovalOnTheOtherSide(t *testing.T) {
 	})
 }
 
-func TestALiftedBlockEndsAFollowThatItNeverSawAndLeavesNoTraceInThePublicFeed(t *testing.T) {
+func TestALiftedBlockEndsAFollowThatItNeverSaw(t *testing.T) {
 	inHalves(t, func(s *simcluster.Simulation) {
-		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(0, "bob"), s.SignUp(0, "eve")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(0, "bob")
 		heal := splitInHalves(s)
 		act(s, 0, ada, "PUT", "/v1/users/me/following/"+bob.ID)
 		act(s, 2, bob, "PUT", "/v1/users/me/blocks/"+ada.ID)
 		act(s, 2, bob, "DELETE", "/v1/users/me/blocks/"+ada.ID)
 		heal()
 		s.Lists(1, ada, "/v1/users/me/following")
+	})
+}
 
+func TestABlockLeavesNoTraceInThePublicFeed(t *testing.T) {
+	inHalves(t, func(s *simcluster.Simulation) {
+		bob, eve := s.SignUp(0, "bob"), s.SignUp(0, "eve")
+		s.Settle()
 		feed := s.PublicConsumer()
 		feed.Read(1, 0)
 		feed.Lines = ""
 		act(s, 1, bob, "PUT", "/v1/users/me/blocks/"+eve.ID)
+		post := s.Post(1, bob, "after the block")
 		s.Settle()
-		if feed.Read(1, 0); strings.Contains(feed.Lines, eve.ID) {
+		if feed.Read(1, 0); strings.Contains(feed.Lines, eve.ID) || !strings.Contains(feed.Lines, post) {
 			t.Errorf("the public feed has %s", feed.Lines)
 		}
 	})

@@ -59,9 +59,8 @@ func TestAnAbandonedEditDoesNotOverwriteALaterOne(t *testing.T) {
 func TestAWriteDoesNotBeginLongAfterItsClientHasGivenUp(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
-		ada, ring := s.SignUp(0, "ada"), s.Nodes[0].Store().Ring()
-		owner := ring.Owners(ring.PartitionOf(schema.User(ada.ID).Slot))[0]
-		home := s.Nodes[slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Name == owner })]
+		ada := s.SignUp(0, "ada")
+		home := s.Nodes[s.LeaderOf(ada)]
 		path := "/v1/posts/" + s.Post(0, ada, "first")
 		s.Settle()
 		giveUp := func(method, path, body string) {

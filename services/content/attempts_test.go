@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -69,8 +68,7 @@ func (a attempts) neverHas(id string) {
 	a.Start(0)
 	for range 3000 {
 		for _, n := range a.Nodes[1:] {
-			rows, _ := n.Store().GetMany(a.T.Context(), []store.Key{schema.Post(id)})
-			if len(rows) > 0 && rows[0].Exists() {
+			if testenv.Must(n.Store().GetMany(a.T.Context(), []store.Key{schema.Post(id)}))[0].Exists() {
 				a.T.Fatalf("%s has the post %s", n.Name, id)
 			}
 		}
@@ -155,11 +153,8 @@ func TestAnAttemptThatReturnsAfterAnEditDoesNotShowTheOldText(t *testing.T) {
 }
 
 func TestTheAttemptsOfBothSidesOfASplitBecomeOnePostWithAllThatWasDoneToThem(t *testing.T) {
-	picture := testenv.Must(os.ReadFile("media/pictures/testdata/moving.gif"))
 	withAttempts(t, func(a attempts) {
-		var file struct{ ID, URL string }
-		upload := a.Transfer(http.StatusCreated, 0, a.ada, "POST", "/v1/media", picture)
-		a.Succeeds(json.Unmarshal(upload.Body.Bytes(), &file))
+		file := a.upload()
 		first, second, heal := a.twice(fmt.Sprintf(`{"text":"once","media":[%q]}`, file.ID))
 		for node, id := range []string{first, second} {
 			fan := []*simcluster.Account{a.bob, a.cyd}[node]

@@ -42,12 +42,6 @@ func (a attempts) missMerge(body string, before, early func(first string)) (firs
 
 func nothing(string) {}
 
-func (a attempts) heal() {
-	a.Net.Heal()
-	a.Converge()
-	a.Settle()
-}
-
 func (a attempts) upload() (file struct{ ID, URL string }) {
 	picture := testenv.Must(os.ReadFile("media/pictures/testdata/moving.gif"))
 	a.Succeeds(json.Unmarshal(a.Transfer(http.StatusCreated, 0, a.ada, "POST", "/v1/media", picture).Body.Bytes(), &file))
@@ -63,7 +57,7 @@ func TestWhatIsDoneToAnAttemptOnANodeThatHasNotHeardOfTheMergeIsKept(t *testing.
 		a.send(http.StatusNoContent, 0, a.ada, "PUT /v1/posts/"+first+"/pin", "", "")
 		a.send(http.StatusNoContent, 0, a.ada, "PUT /v1/posts/"+first+"/reply-policy", "", `{"reply_policy":"mentioned"}`)
 		a.send(http.StatusNoContent, 0, a.bob, "PUT /v1/posts/"+first+"/like", "", "")
-		a.heal()
+		a.Heal()
 		for i := range a.Nodes {
 			p := a.read(i, first)
 			a.Equal(second+" new #tag spoiler fr mentioned", p.ID, p.Text, p.ContentWarning, p.Language, p.ReplyPolicy)
@@ -86,7 +80,7 @@ func TestOfTheChangesToBothAttemptsTheLaterWinsInEachField(t *testing.T) {
 		first, second := a.missMerge(`{"text":"0"}`,
 			edit(0, `{"text":"1","content_warning":"1"}`), edit(0, `{"text":"2","content_warning":"2"}`))
 		edit(1, `{"text":"3"}`)(second)
-		a.heal()
+		a.Heal()
 		p := a.read(2, first)
 		a.Equal("3 2", p.Text, p.ContentWarning)
 	})
@@ -111,7 +105,7 @@ func TestWhatIsUndoneOnANodeThatHasNotHeardOfTheMergeIsUndone(t *testing.T) {
 					each("PUT")(first)
 					want = social.PostCounts{Likes: 1, Reposts: 1}
 				}
-				a.heal()
+				a.Heal()
 				for i := range a.Nodes {
 					a.Counts(i, a.bob, second, want)
 					v := a.read(i, second).Viewer

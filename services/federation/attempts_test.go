@@ -66,8 +66,7 @@ func TestADuplicateRepostIsUndoneOnOtherServers(t *testing.T) {
 		m.Net.Heal()
 		m.Converge()
 		m.idle()
-		if sent := typesSince(zoe, before); !slices.Contains(sent, "Undo Announce") {
-			t.Errorf("zoe got %q", sent)
-		}
+		isAnnounce := func(activity string) bool { return activity == "Announce" } // a node that is alone repeats these
+		m.Equal("[Undo Announce]", slices.DeleteFunc(typesSince(zoe, before), isAnnounce))
 	})
 }

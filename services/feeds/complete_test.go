@@ -51,6 +51,7 @@ func TestMastodonListsWaitOnlyForAFreshFailure(t *testing.T) {
 				t.Errorf("%s: %d %.200s", path, w.Code, w.Body)
 			}
 		}
+		s.Expect(http.StatusServiceUnavailable, 0, ada, "GET", "/api/v1/trends/tags", nil, nil)
 		if got := s.AppSees(0, nil, "/api/v1/accounts/"+ada.ID+"/statuses"); !slices.Equal(got, []string{newer}) {
 			t.Errorf("a list that needs no missing partition has %v", got)
 		}

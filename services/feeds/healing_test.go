@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,9 +33,10 @@ func (a *app) poll(s *simcluster.Simulation, node int) bool {
 			r.Header.Set("Authorization", "Bearer "+a.token)
 		}
 		s.Nodes[node].Handler().ServeHTTP(reply, r)
-		if reply.Code != http.StatusOK {
+		if reply.Code == http.StatusServiceUnavailable {
 			return false
 		}
+		s.Equal("200", reply.Code)
 		s.Succeeds(json.Unmarshal(reply.Body.Bytes(), &page))
 		if len(page) == 0 {
 			return true
@@ -180,7 +182,7 @@ func TestListsAreServedSoonAfterASplitUnderSteadyLoad(t *testing.T) {
 		w.split()
 		hidden := w.hide(3)
 		w.Net.Heal()
-		stop, stopped := make(chan struct{}), make(chan struct{})
+		stop, stopped, made := make(chan struct{}), make(chan struct{}), new(atomic.Int64)
 		go func() {
 			defer close(stopped)
 			for i := 0; ; i++ {
@@ -188,13 +190,18 @@ func TestListsAreServedSoonAfterASplitUnderSteadyLoad(t *testing.T) {
 				case <-stop:
 					return
 				case <-time.After(20 * time.Millisecond):
-					w.Do(i%5, writers[i%5], "POST", "/v1/posts", map[string]string{"text": "#other @writer0"}, nil)
+					post := map[string]string{"text": "#other @writer0"}
+					if w.Do(i%5, writers[i%5], "POST", "/v1/posts", post, nil) == http.StatusCreated {
+						made.Add(1)
+					}
 				}
 			}
 		}()
 		defer func() { close(stop); <-stopped }()
 		w.apps = w.apps[:2] // the public timeline has no end
-		w.awaitLists(0, 10*time.Second, hidden)
+		if w.awaitLists(0, 10*time.Second, hidden); made.Load() < 10 {
+			w.T.Errorf("the load has made only %d posts", made.Load())
+		}
 	})
 }
 

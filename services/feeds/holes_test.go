@@ -120,7 +120,7 @@ func TestPollingMissesNothingWhenANodeCrashes(t *testing.T) {
 	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
 		authors := threeAuthors(s)
 		pollThrough(s, authors, func() {
-			s.Crash(leaderOf(s, authors[0]))
+			s.Crash(s.LeaderOf(authors[0]))
 			time.Sleep(10 * time.Millisecond)
 		})
 	})
@@ -190,7 +190,7 @@ func TestAPageThatWaitsThroughAFailureDoesNotUseTheCacheOfTheFailedNode(t *testi
 			link := simnet.Options{Seed: 7, MinDelay: 5 * time.Millisecond, MaxDelay: 5 * time.Millisecond}
 			simcluster.Simulate(t, 5, link, func(s *simcluster.Simulation) {
 				reader, near, far, _ := splitScene(s)
-				source := leaderOf(s, far)
+				source := s.LeaderOf(far)
 				other := 1 + source%4
 				s.Post(other, far, "old")
 				s.Post(0, near, "old")
@@ -199,7 +199,8 @@ func TestAPageThatWaitsThroughAFailureDoesNotUseTheCacheOfTheFailedNode(t *testi
 				s.Post(0, near, "new, so that the page waits")
 				var page social.Page[social.Post]
 				var reading sync.WaitGroup
-				reading.Go(func() { s.Do(0, reader, "GET", "/v1/timelines/home", nil, &page) })
+				status := 0
+				reading.Go(func() { status = s.Do(0, reader, "GET", "/v1/timelines/home", nil, &page) })
 				time.Sleep(time.Duration(5*after) * time.Millisecond)
 				s.Crash(source)
 				earlier, later := s.Post(other, far, "earlier"), s.Post(0, near, "later")
@@ -208,8 +209,8 @@ func TestAPageThatWaitsThroughAFailureDoesNotUseTheCacheOfTheFailedNode(t *testi
 				has := func(id string) bool {
 					return slices.ContainsFunc(page.Items, func(p social.Post) bool { return p.ID == id })
 				}
-				if has(later) && !has(earlier) && !page.Partial {
-					t.Error("the page has passed a post")
+				if status != http.StatusOK || len(page.Items) == 0 || has(later) && !has(earlier) && !page.Partial {
+					t.Errorf("the page has failed, or passed a post: %d %+v", status, page)
 				}
 			})
 		})
@@ -222,7 +223,7 @@ func TestListsWaitUntilTheOwnersHaveExchangedTheLastPostOfACrashedNode(t *testin
 		reader, near, far, _ := splitScene(s)
 		ring := s.Nodes[0].Store().Ring()
 		owners := ring.Owners(ring.PartitionOf(schema.User(far.ID).Slot))
-		leader, source, third := leaderOf(s, far), owners[1], owners[2]
+		leader, source, third := s.LeaderOf(far), owners[1], owners[2]
 		home := &follower{reader: reader, path: "/v1/timelines/home"}
 		s.Post(0, near, "0")
 		home.catchUp(s, 0)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -13,7 +12,6 @@ import (
 	"grapevine/node"
 	"grapevine/node/config"
 	"grapevine/p2p"
-	"grapevine/services/platform/schema"
 	"grapevine/testnet/simcluster"
 )
 
@@ -98,7 +96,7 @@ func TestPollingMissesNothingWhenANodeStopsServingItsPartitions(t *testing.T) {
 			t.Parallel()
 			simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
 				authors := threeAuthors(s)
-				pollThrough(s, authors, func() { stop(s.Nodes[leaderOf(s, authors[0])]) })
+				pollThrough(s, authors, func() { stop(s.Nodes[s.LeaderOf(authors[0])]) })
 			})
 		})
 	}
@@ -138,7 +136,7 @@ func TestPollingMissesNothingWhenANodeReturns(t *testing.T) {
 			t.Parallel()
 			simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
 				authors := threeAuthors(s)
-				leader := leaderOf(s, authors[0])
+				leader := s.LeaderOf(authors[0])
 				s.Crash(leader)
 				s.Settle()
 				s.Configure = func(_ *config.Config, deps *node.Deps) {
@@ -150,10 +148,4 @@ func TestPollingMissesNothingWhenANodeReturns(t *testing.T) {
 			})
 		})
 	}
-}
-
-// leaderOf returns the first owner of an account's partition.
-func leaderOf(s *simcluster.Simulation, a *simcluster.Account) int {
-	p := s.Nodes[0].Store().Ring().PartitionOf(schema.User(a.ID).Slot)
-	return slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Store().Leads(p) })
 }

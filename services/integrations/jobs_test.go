@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"grapevine/p2p"
-	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 )
@@ -325,8 +324,7 @@ func TestANodeLeasesJobsAlthoughItsLinkToTheLeaderIsBroken(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 5, simcluster.LAN, func(s *simcluster.Simulation) {
 		eve := s.SignUp(0, "eve")
-		partition := s.Nodes[0].Store().Ring().PartitionOf(schema.User(eve.ID).Slot)
-		leader := slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Store().Leads(partition) })
+		leader := s.LeaderOf(eve)
 		for node := range s.Nodes {
 			if node == leader {
 				continue
@@ -346,8 +344,7 @@ func TestALeaseThatGetsNoSecondCopyIsNoAttempt(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
 		eve := s.SignUp(0, "eve")
-		partition := s.Nodes[0].Store().Ring().PartitionOf(schema.User(eve.ID).Slot)
-		leader := slices.IndexFunc(s.Nodes, func(n *simcluster.Node) bool { return n.Store().Leads(partition) })
+		leader := s.LeaderOf(eve)
 		job := map[string]any{"payload": 1, "max_attempts": 1, "key": "only"}
 		var added, again social.Job
 		s.Expect(http.StatusCreated, leader, eve, "POST", "/v1/queues/q/jobs", job, &added)

@@ -13,7 +13,7 @@ import (
 
 var hello = []byte("hello")
 
-func TestOneCopyOfABlockIsEnoughOnlyWhereItIsForRows(t *testing.T) {
+func TestOneCopyOfABlockIsEnoughOnlyWhereTheConfigConfirmsIt(t *testing.T) {
 	crash := func(c *cluster, peer p2p.NodeID) { c.net.Crash(peer) }
 	silence := func(c *cluster, peer p2p.NodeID) { c.net.Sever("node-a", peer) }
 	for name, tc := range map[string]struct {

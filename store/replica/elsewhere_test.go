@@ -15,15 +15,8 @@ import (
 func TestTheOwnersHaveAllWritesOnlyOnceEveryMemberHasAnsweredAndNoHintIsLeft(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(c *cluster) {
-		ctx, k := context.Background(), key(1, "post")
-		ring := c.on(id(0)).Ring()
-		owners := ring.Owners(ring.PartitionOf(k.Slot))
-		var others []p2p.NodeID
-		for i := range 5 {
-			if !slices.Contains(owners, id(i)) {
-				others = append(others, id(i))
-			}
-		}
+		ctx := context.Background()
+		k, owners, others := c.away()
 		haveAll := func(at p2p.NodeID) bool { return c.on(at).OwnersHaveAll(ctx, k.Slot) }
 		if !haveAll(owners[0]) || !haveAll(others[0]) {
 			t.Error("they lack something in a healthy cluster")

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
 	"grapevine/p2p"
-	"grapevine/p2p/simnet"
 	"grapevine/store"
 )
 
@@ -22,14 +20,9 @@ type voting struct {
 
 func withVoting(t *testing.T, test func(voting)) {
 	t.Parallel()
-	simulate(t, 5, simnet.Options{MinDelay: time.Millisecond, MaxDelay: 5 * time.Millisecond}, func(c *cluster) {
-		v, ring := voting{cluster: c, row: key(1, "row")}, c.on(id(0)).Ring()
-		v.owners = ring.Owners(ring.PartitionOf(v.row.Slot))
-		for _, n := range c.running() {
-			if !slices.Contains(v.owners, n.id) {
-				v.others = append(v.others, n.id)
-			}
-		}
+	simulate(t, 5, lan, func(c *cluster) {
+		v := voting{cluster: c}
+		v.row, v.owners, v.others = c.away()
 		v.puts(v.owners[0], "first")
 		c.settle()
 		test(v)
@@ -159,7 +152,7 @@ func TestAReplacedNodeThatReturnsToOneOwnerIsNoMajorityWithIt(t *testing.T) {
 				if v.start(back[0]); hasOldView {
 					v.takesOne.Store(true)
 					v.eventually("a new incarnation", func() error {
-						_, err := v.on(back[0]).Write(v.t.Context(), put(key(1, "other"), ""))
+						_, err := v.on(back[0]).Write(v.t.Context(), put(key(int(v.row.Slot), "other"), ""))
 						return err
 					})
 					time.Sleep(5 * time.Second)

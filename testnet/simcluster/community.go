@@ -45,11 +45,20 @@ func (s *Simulation) Split() (heal func()) {
 	}
 	s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, others)
 	s.Settle()
-	return func() {
-		s.Net.Heal()
-		s.Converge()
-		s.Settle()
-	}
+	return s.Heal
+}
+
+// Heal restores all links, and waits until the nodes agree.
+func (s *Simulation) Heal() {
+	s.Net.Heal()
+	s.Converge()
+	s.Settle()
+}
+
+// LeaderOf returns the number of the node that leads an account's partition.
+func (s *Simulation) LeaderOf(a *Account) int {
+	p := s.Nodes[0].Store().Ring().PartitionOf(schema.User(a.ID).Slot)
+	return slices.IndexFunc(s.Nodes, func(n *Node) bool { return n.Store().Leads(p) })
 }
 
 // DirectPost returns a direct message.

@@ -74,4 +74,9 @@ func TestARequestWhoseClientHasGoneChangesNothing(t *testing.T) {
 	if etag := ask("GET", "/my-bucket/k", ""); etag != later {
 		t.Errorf("the object has the ETag %s instead of %s", etag, later)
 	}
+	ask("GET", "/empty-bucket", "")
+	send(present, "GET", "/new-bucket", "")
+	if status, _ := receive(present); status != http.StatusNotFound {
+		t.Errorf("the bucket that was not created gives %d", status)
+	}
 }

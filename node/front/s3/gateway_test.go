@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minio/minio-go/v7/pkg/signer"
+
 	"grapevine/node"
 	"grapevine/node/config"
 	"grapevine/node/front/s3"
@@ -174,7 +176,8 @@ func TestANodeThatDoesNotServeSaysWhyBeforeItChecksASignature(t *testing.T) {
 	go func() { served <- g.Serve(l) }()
 	request := testenv.Must(http.NewRequestWithContext(t.Context(), "GET", "http://"+l.Addr().String()+"/a/b", nil))
 	request.Close = true
-	reply := testenv.Must(http.DefaultClient.Do(request))
+	request.Header.Set("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD")
+	reply := testenv.Must(http.DefaultClient.Do(signer.SignV4(*request, "unknown", "wrong", "", s3.Region)))
 	body := string(testenv.Must(io.ReadAll(reply.Body)))
 	asksToRetry := reply.StatusCode == http.StatusServiceUnavailable && reply.Header.Get("Retry-After") != ""
 	if !asksToRetry || !strings.Contains(body, why) {

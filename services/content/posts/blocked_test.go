@@ -140,10 +140,11 @@ func TestNoPostIsShownWhileBlocksAreUnreadable(t *testing.T) {
 	for _, v := range []social.Visibility{social.Public, social.Followers, social.Direct} {
 		ids = append(ids, f.post(t, f.ann, social.NewPost{Text: "@bob", Visibility: v}).ID)
 	}
-	ids = append(ids, f.post(t, f.bob, social.NewPost{Text: "x", Visibility: social.Followers}).ID)
 	r.err = store.ErrUnavailable
-	if _, err := s.Views(t.Context(), f.bob, ids); !errors.Is(err, r.err) {
-		t.Errorf("%v", err)
+	for i := range ids {
+		if _, err := s.Views(t.Context(), f.bob, ids[i:i+1]); !errors.Is(err, r.err) {
+			t.Errorf("post %d: %v", i, err)
+		}
 	}
 }
 

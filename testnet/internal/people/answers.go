@@ -152,8 +152,10 @@ func (c *Crowd) Compare(
 			return x, nil, err
 		}
 		v := Judge(x, answers)
-		final := slices.ContainsFunc(v.Faults, func(f Fault) bool { return f.Kind != Late }) &&
-			!slices.ContainsFunc(v.Faults, func(f Fault) bool { return f.Kind == Twice }) // attempts are still being merged
+		final := slices.ContainsFunc(v.Faults, func(f Fault) bool {
+			isMerging := func(o Fault) bool { return o.Kind == Twice && o.User == f.User }
+			return f.Kind != Late && !slices.ContainsFunc(v.Faults, isMerging)
+		})
 		if len(v.Faults) == 0 || final || time.Now().After(deadline) || loadgen.Pause(ctx, lateRetryDelay) != nil {
 			c.resetExcusedSessions(x, answers)
 			return x, v, nil

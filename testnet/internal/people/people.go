@@ -142,7 +142,8 @@ func (c *Crowd) write(ctx context.Context, via *loadgen.Nodes, p *Person, e Entr
 			if status == http.StatusNotFound && !(unknown && e.Action == Delete) {
 				c.checkAbsence(p, e)
 			}
-			unknown = unknown || e.Action == Unlike // it also removes the like of a post that is hidden
+			// An unlike also removes the like of a post that is hidden.
+			unknown = unknown || e.Action == Unlike && status == http.StatusNotFound
 			break
 		}
 		refused := !sent.Load() && errors.Is(err, syscall.ECONNREFUSED)

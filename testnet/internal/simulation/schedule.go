@@ -54,7 +54,7 @@ func NewSchedule(seed uint64) Schedule {
 	isForPeople := seed%5 == 1
 	names, weights := m.swarm(isForPeople)
 	if isForPeople {
-		s.Nodes, s.Acts = max(s.Nodes, copies), acquaint()
+		s.Nodes, s.Acts = max(s.Nodes, copies), setUpPeople()
 	}
 	m.nodes = s.Nodes
 	for length := minActions + m.rng.IntN(maxActions-minActions); len(s.Acts) < length; {
@@ -65,7 +65,7 @@ func NewSchedule(seed uint64) Schedule {
 		a := Action{Kind: name, After: m.pause()}
 		kinds[name].draw(m, &a)
 		if s.Acts = append(s.Acts, a); isForPeople && name == "crash-writing" {
-			s.Acts = append(s.Acts, m.secondThoughts()...)
+			s.Acts = append(s.Acts, m.doAndUndo()...)
 		}
 	}
 	if seed%7 == 3 { // only some, because RSA is slow
@@ -78,8 +78,8 @@ func NewSchedule(seed uint64) Schedule {
 	return s
 }
 
-// acquaint returns actions after which all people have accounts, two of them locked, and a token is revoked.
-func acquaint() (acts []Action) {
+// setUpPeople returns actions after which all people have accounts, two of them locked, and a token is revoked.
+func setUpPeople() (acts []Action) {
 	for person := 1; person <= persons; person++ {
 		acts = append(acts, Action{Kind: "sign-up", Node: 1, Session: person})
 	}
@@ -88,9 +88,9 @@ func acquaint() (acts []Action) {
 		Action{Kind: "change-password", Node: 1, Session: 1}, Action{Kind: "check"})
 }
 
-// secondThoughts draws what a person does on a node that is about to crash, and undoes before that returns.
+// doAndUndo draws what a person does on a node that is about to crash, and undoes before that returns.
 // Independent draws rarely come so close.
-func (m *generator) secondThoughts() []Action {
+func (m *generator) doAndUndo() []Action {
 	do := Action{}
 	m.pair(&do)
 	undo := Action{After: 6 * time.Second, Node: m.running(), Session: do.Session, Row: do.Row}

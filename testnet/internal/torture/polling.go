@@ -13,6 +13,8 @@ const (
 	settleTime = 2 * time.Second
 	// listingTime is how long a post that is on its way may meet a fault that begins later.
 	listingTime = 3 * time.Second
+	// longestWait is how long lists wait for a post that is on its way.
+	longestWait = 9 * time.Second
 )
 
 // The subjects of a faultPeriod, besides the indexes of nodes.
@@ -56,20 +58,23 @@ func (t *timeline) note(inForce map[int]string, now time.Time) {
 // mayMiss reports whether docs/guarantees.md lets an app that polls by ID miss a post. A crash, a pause, a split or a
 // change of the ring alone excuses nothing.
 func (t timeline) mayMiss(dated, confirmed time.Time, needsFanout bool) bool {
-	if confirmed.Sub(dated) >= settleTime { // a single node may have had it while that was down or cut off
-		return true
-	}
 	unreachable, mayBeReplaced, mayHaveIt := 0, false, false
 	for _, p := range t {
 		isOver := !p.to.IsZero()
 		if p.from.After(confirmed.Add(listingTime)) || isOver && dated.Sub(p.to) > recoveryTime {
 			continue
 		}
+		if confirmed.Sub(dated) >= settleTime { // a single node may have had it while that was down or cut off
+			return true
+		}
 		switch p.kind {
 		case smallRing:
 			return true
-		case Slow, Lossy, OneWay, FullDisk, KillAll: // it may take more than nine seconds to reach its list
-			return true
+		case Slow, Lossy, OneWay, FullDisk, KillAll:
+			if !isOver || p.to.Add(listingTime).Sub(dated) > longestWait {
+				return true
+			}
+			continue
 		case Cut:
 			unreachable += 2
 		default:

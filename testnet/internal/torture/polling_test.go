@@ -20,7 +20,9 @@ func TestAMissedPollIsExcusedOnlyByAnExceptionOfTheGuarantees(t *testing.T) {
 		"a split":                      {map[int]string{ofNetwork: Cut}, short, 0, false},
 		"a split until a replacement":  {map[int]string{ofNetwork: Cut}, long, 0, true},
 		"a crash and a forgotten node": {map[int]string{1: Kill, 2: Forget}, short, 0, true},
-		"a slow link":                  {map[int]string{ofNetwork: Slow}, short, 0, true},
+		"a slow link":                  {map[int]string{ofNetwork: Slow}, long, 0, true},
+		"a link that is fast soon":     {map[int]string{ofNetwork: Slow}, short, 0, false},
+		"a slow request":               {nil, short, 3 * time.Second, false},
 		"a ring of two":                {map[int]string{ofRing: smallRing}, short, 0, true},
 		"a late confirmation":          {map[int]string{1: Pause}, short, 3 * time.Second, true},
 	} {

@@ -43,7 +43,7 @@ type rig struct {
 	lab     *lab.Lab // nil where nodes are on loopback
 	load    *crowd
 	files   *fileLoad
-	witness *witness
+	referee *referee
 
 	mu         sync.Mutex
 	expected   map[int]bool   // nodes whose process may end
@@ -53,7 +53,7 @@ type rig struct {
 	network    string       // the fault of the network in force
 	blank      map[int]bool // nodes whose disk was wiped, so that they know no other node
 
-	// For the witness:
+	// For the referee:
 	members        int  // the fewest nodes that the ring may have; 0 before noteSettled
 	hasRingChanged bool // or a node's data, since noteSettled
 
@@ -62,7 +62,7 @@ type rig struct {
 
 func newRig(c *cluster.Cluster, l *lab.Lab, to *crowd) *rig {
 	return &rig{
-		cluster: c, lab: l, load: to, files: &fileLoad{crowd: to}, witness: newWitness(),
+		cluster: c, lab: l, load: to, files: &fileLoad{crowd: to}, referee: newReferee(),
 		expected: map[int]bool{}, nodeFaults: map[int]string{}, injected: map[string]int{}, blank: map[int]bool{},
 	}
 }
@@ -87,7 +87,7 @@ func (r *rig) expect(index int, end bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.expected[index] = end
-	r.witness.set(restarting(index), end)
+	r.referee.set(restarting(index), end)
 }
 
 // mark records the current fault of nodes; "" means that it has ended.
@@ -204,13 +204,13 @@ func (r *rig) stop(index int) error {
 }
 
 func (r *rig) start(ctx context.Context, index int) error {
-	r.witness.set(restarting(index), true) // also one that is new
+	r.referee.set(restarting(index), true) // also one that is new
 	n, err := r.cluster.Restart(ctx, index)
 	if err != nil {
 		return err
 	}
 	r.expect(index, false)
-	r.load.nodes.Set(index, r.witness.client(index, n.URL()))
+	r.load.nodes.Set(index, r.referee.client(index, n.URL()))
 	return nil
 }
 

@@ -249,7 +249,7 @@ func (r *run) judge(ctx context.Context, last bool) error {
 		return fmt.Errorf("torture: %w", err)
 	}
 	r.report.Verdict, r.report.Excused = v, x.Excused
-	r.report.Faults = slices.Concat(r.load.Faults(), v.Faults, r.rig.witness.Faults(), r.rig.files.finish(ctx))
+	r.report.Faults = slices.Concat(r.load.Faults(), v.Faults, r.rig.referee.Faults(), r.rig.files.finish(ctx))
 	r.report.Files = r.rig.files.added
 	if r.jobLoad != nil {
 		r.report.Faults, r.report.Jobs = append(r.report.Faults, r.jobLoad.finish(ctx)...), r.jobLoad.added

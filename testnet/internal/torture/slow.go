@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"net/http"
 	"sync"
 	"time"
 
@@ -44,7 +45,8 @@ type fileLoad struct {
 	uploads sync.WaitGroup
 
 	mu        sync.Mutex
-	confirmed []largeFile // and not checked yet
+	confirmed []largeFile    // and not checked yet
+	faults    []people.Fault // of uploads, likewise
 	added     int
 }
 
@@ -75,20 +77,25 @@ func (s *fileLoad) start(ctx context.Context, at *loadgen.Node, size int) {
 	s.uploads.Go(func() {
 		var reply client.Reply
 		made, err := s.owner.As(at.Client).Upload(client.Capture(ctx, &reply), bytes.NewReader(f.content()), "")
-		if err != nil {
-			return // the witness has judged the response
-		}
-		f.id, f.url, f.copies = made.ID, made.URL, reply.Copies
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.confirmed = append(s.confirmed, f)
-		s.added++
+		switch client.StatusOf(err) {
+		case 0, http.StatusServiceUnavailable, http.StatusInsufficientStorage: // faults can cause these
+		default:
+			s.faults = append(s.faults, people.Fault{Kind: refused, Node: at.Index, Thing: f.name, Detail: err.Error()})
+		}
+		if err == nil {
+			f.id, f.url, f.copies = made.ID, made.URL, reply.Copies
+			s.confirmed = append(s.confirmed, f)
+			s.added++
+		}
 	})
 }
 
 // finish returns a fault for each node that does not serve a confirmed file, and deletes the files. The uploads must
 // have ended.
 func (s *fileLoad) finish(ctx context.Context) (faults []people.Fault) {
+	faults, s.faults = s.faults, nil
 	for _, f := range s.confirmed {
 		if s.Journal.Losses()-f.losses >= f.copies {
 			continue

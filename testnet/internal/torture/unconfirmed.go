@@ -30,7 +30,7 @@ func (r *rig) crashUnconfirmed(ctx context.Context, index int) error {
 		}
 	}
 	// The writes stay inside the process. Paused peers would find them in their sockets, and a cut is noticed at once.
-	r.witness.set(restarting(index), true)
+	r.referee.set(restarting(index), true)
 	if err := r.limitUplink(ctx, index, 1); err != nil {
 		return err
 	}

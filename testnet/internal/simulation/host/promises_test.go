@@ -7,8 +7,8 @@ import (
 	"grapevine/testnet/internal/simulation"
 )
 
-// brokenPromises has the ways in which a cluster that prefers any answer to a 503 fails its members. Each is named
-// after the deliberate fault that switches its rule off.
+// brokenPromises has schedules in which one of the promises in docs/guarantees.md fails without its rule. Each is named
+// after the deliberate fault that switches that rule off.
 var brokenPromises = map[string]simulation.Schedule{
 	"skip-pacing: posts beside an upload":     postsBesideAnUpload(),
 	"confirm-one-copy: writes on a lone node": writesOnALoneNode(),

@@ -15,7 +15,7 @@ import (
 	"grapevine/testnet/internal/people"
 )
 
-// The kinds of fault that a witness finds.
+// The kinds of fault that a referee finds.
 const (
 	oneCopy = "one copy" // a write was confirmed with one copy in a ring of three or more nodes
 	refused = "refused"  // a 503 that no fault justifies
@@ -31,6 +31,8 @@ const (
 	mayBeAlone excuse = "a node may be alone"
 	// mayLackOwners: more than one owner of a partition may be missing or behind.
 	mayLackOwners excuse = "owners may be missing"
+	// mayLoseReplies: some node or link has a fault, so a write may go unanswered, or an owner lag behind a session.
+	mayLoseReplies excuse = "replies may be lost"
 )
 
 // restarting is the excuse of a node that is down or has just started.
@@ -39,22 +41,22 @@ func restarting(index int) excuse { return excuse(fmt.Sprint("node ", index, " r
 // recoveryTime is how long an excuse outlasts its cause.
 const recoveryTime = 15 * time.Second
 
-// witness sees every response to the load, and checks its copies and its 503 against the faults in force. So a slow
-// link or the crash of one node excuses nothing.
-type witness struct {
+// referee sees every response to the load, and checks its copies and its 503 against the faults in force. So a slow
+// link or the crash of one node excuses no write with one copy, and no data that is unavailable.
+type referee struct {
 	mu      sync.Mutex
 	inForce map[excuse]bool
 	ended   map[excuse]time.Time
 	faults  []people.Fault
 }
 
-// newWitness returns a witness that excuses everything, as for a cluster that is being started.
-func newWitness() *witness {
+// newReferee returns a referee that excuses everything, as for a cluster that is being started.
+func newReferee() *referee {
 	inForce := map[excuse]bool{oneIsEnough: true, mayBeAlone: true, mayLackOwners: true}
-	return &witness{inForce: inForce, ended: map[excuse]time.Time{}}
+	return &referee{inForce: inForce, ended: map[excuse]time.Time{}}
 }
 
-func (w *witness) set(e excuse, inForce bool) {
+func (w *referee) set(e excuse, inForce bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.inForce[e] && !inForce {
@@ -64,27 +66,27 @@ func (w *witness) set(e excuse, inForce bool) {
 }
 
 // Faults returns the responses that had no excuse.
-func (w *witness) Faults() []people.Fault {
+func (w *referee) Faults() []people.Fault {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.faults)
 }
 
-// client returns a client for a node, whose responses the witness sees.
-func (w *witness) client(index int, url string) *client.Client {
+// client returns a client for a node, whose responses the referee sees.
+func (w *referee) client(index int, url string) *client.Client {
 	c := client.New(url)
-	c.HTTPClient().Transport = &witnessed{c.HTTPClient().Transport.(*http.Transport), w, index}
+	c.HTTPClient().Transport = &refereed{c.HTTPClient().Transport.(*http.Transport), w, index}
 	return c
 }
 
-// witnessed is the transport to one node.
-type witnessed struct {
+// refereed is the transport to one node.
+type refereed struct {
 	*http.Transport
-	by    *witness
+	by    *referee
 	index int
 }
 
-func (t *witnessed) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t *refereed) RoundTrip(r *http.Request) (*http.Response, error) {
 	sent := time.Now()
 	response, err := t.Transport.RoundTrip(r)
 	if err != nil {
@@ -110,17 +112,19 @@ func (t *witnessed) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-func (w *witness) judgeRefusal(f people.Fault, sent time.Time, p client.Problem) {
+func (w *referee) judgeRefusal(f people.Fault, sent time.Time, p client.Problem) {
 	switch kind := strings.TrimPrefix(p.Type, "urn:grapevine:problem:"); {
 	case kind == "durability", strings.Contains(p.Detail, "no second storage node"):
 		w.accuse(f, sent, mayBeAlone, restarting(f.Node))
 	case kind == "unavailable":
 		w.accuse(f, sent, mayBeAlone, restarting(f.Node), mayLackOwners)
+	case kind != "overloaded": // that depends on the machine
+		w.accuse(f, sent, mayBeAlone, restarting(f.Node), mayLackOwners, mayLoseReplies)
 	}
 }
 
 // accuse records a fault, unless one of the excuses has applied since its request was sent.
-func (w *witness) accuse(f people.Fault, sent time.Time, excuses ...excuse) {
+func (w *referee) accuse(f people.Fault, sent time.Time, excuses ...excuse) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !slices.ContainsFunc(excuses, func(e excuse) bool { return w.inForce[e] || sent.Sub(w.ended[e]) < recoveryTime }) {
@@ -129,15 +133,16 @@ func (w *witness) accuse(f people.Fault, sent time.Time, excuses ...excuse) {
 	}
 }
 
-// updateExcuses tells the witness what the faults in force permit. The caller holds r.mu.
+// updateExcuses tells the referee what the faults in force permit. The caller holds r.mu.
 func (r *rig) updateExcuses() {
 	isolating := r.network != "" && r.network != Slow
 	for _, what := range r.nodeFaults {
 		isolating = isolating || what == Pause || what == FullDisk || what == KillAll
 	}
-	r.witness.set(oneIsEnough, r.members < fewest)
-	r.witness.set(mayBeAlone, isolating || r.members-len(r.nodeFaults) < 2)
-	r.witness.set(mayLackOwners, len(r.nodeFaults) > 1 || r.hasRingChanged)
+	r.referee.set(oneIsEnough, r.members < fewest)
+	r.referee.set(mayBeAlone, isolating || r.members-len(r.nodeFaults) < 2)
+	r.referee.set(mayLackOwners, len(r.nodeFaults) > 1 || r.hasRingChanged)
+	r.referee.set(mayLoseReplies, len(r.nodeFaults) > 0 || r.network != "")
 }
 
 // update changes the rig's record of the faults in force.

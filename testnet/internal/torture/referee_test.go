@@ -10,7 +10,7 @@ import (
 	"grapevine/node/ops/loadgen"
 )
 
-func TestWitnessAcceptsOneCopyOrA503OnlyWhereTheFaultsExplainIt(t *testing.T) {
+func TestTheRefereeAcceptsOneCopyOrA503OnlyWhereTheFaultsExplainIt(t *testing.T) {
 	t.Parallel()
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if w.Header().Set("Grapevine-Copies", "1"); r.URL.Path != "/confirmed" {
@@ -44,19 +44,21 @@ func TestWitnessAcceptsOneCopyOrA503OnlyWhereTheFaultsExplainIt(t *testing.T) {
 		{"no running peer", down(Kill, 2, 3, 4), "durability", false},
 		{"its own restart", func(r *rig) { r.expect(1, true) }, "durability", false},
 		{"no fault", func(*rig) {}, "overloaded", false},
+		{"no fault", func(*rig) {}, "uncertain", true},
+		{"one crash", down(Kill, 2), "uncertain", false},
 	} {
 		r := newRig(nil, nil, &crowd{nodes: loadgen.Connect(time.Second, node.URL, node.URL, node.URL, node.URL)})
 		r.noteSettled()
-		clear(r.witness.ended) // the start is long past
+		clear(r.referee.ended) // the start is long past
 		c.inject(r)
-		at := r.witness.client(1, node.URL)
+		at := r.referee.client(1, node.URL)
 		response, err := at.HTTPClient().Get(node.URL + "/" + c.response)
 		if err != nil {
 			t.Fatal(err)
 		}
 		response.Body.Close()
 		at.Close()
-		if got := r.witness.Faults(); len(got) > 0 != c.isFault {
+		if got := r.referee.Faults(); len(got) > 0 != c.isFault {
 			t.Errorf("%s with %s: faults %v", c.response, c.state, got)
 		}
 	}
