@@ -170,7 +170,7 @@ func (w *world) wrongObject() *fault {
 		return &fault{CopiesRestored, err.Error()}
 	}
 	for _, f := range files {
-		if schema.IsKept(f.Row) && !slices.Contains(referred, f.Key.Sort) && !w.objects.isUnconfirmed(f.Key.Sort) {
+		if schema.IsKept(f.Row) && !slices.Contains(referred, f.Key.Sort) && !w.objects.mayBeUnseen(f.Key.Sort) {
 			return &fault{FilesReferred, fmt.Sprintf("the file %s is kept, and no object has it", f.Key.Sort)}
 		}
 	}

@@ -40,8 +40,9 @@ type objectHistory struct {
 	mu      sync.Mutex
 	initial map[string]string // the contents at the last check, by key
 	ops     []objectOp
-	// unconfirmed has the files of all puts of unknown outcome. They may stay until the sweep of the next day.
-	unconfirmed []string
+	// unseen has the files of the puts that a deletion may not have seen: those of unknown outcome, and all of a loose
+	// history. They may stay until the sweep of the next day.
+	unseen []string
 	// isLoose means that a disk was lost or a node forgotten, so that two majorities may have nothing in common.
 	isLoose bool
 }
@@ -49,21 +50,24 @@ type objectHistory struct {
 func (h *objectHistory) add(o objectOp) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.ops = append(h.ops, o); o.ended.IsZero() {
-		h.unconfirmed = append(h.unconfirmed, o.file)
+	if h.ops = append(h.ops, o); o.ended.IsZero() || h.isLoose {
+		h.unseen = append(h.unseen, o.file)
 	}
 }
 
-func (h *objectHistory) isUnconfirmed(file string) bool {
+func (h *objectHistory) mayBeUnseen(file string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.Contains(h.unconfirmed, file)
+	return slices.Contains(h.unseen, file)
 }
 
 func (h *objectHistory) loosen() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.isLoose = true
+	for _, o := range h.ops {
+		h.unseen = append(h.unseen, o.file)
+	}
 }
 
 // restart begins a new history, in which the objects have the given contents.
