@@ -91,6 +91,7 @@ func (n *Node) startFanout() error {
 		Log: n.store, Rows: n.store, Leads: n.store.Leads, Lags: n.store.Lags, Hinted: n.store.Hinted,
 		Applied: n.store.Applied, Generation: n.store.Generation, PartitionOf: n.partitionOf, Announce: progress.announce,
 		Steady: n.store.Steady, Current: n.store.Current, Gather: true, Work: n.store.Watermarks().Tracker,
+		OwnersHave: n.store.OwnersHave,
 		Rules: rules.New(rules.Config{
 			Rows: n.store, PartitionOf: n.partitionOf, Cache: n.cache, WantedCard: n.wantedCard,
 			Steady: n.store.Steady, OwnersHaveAll: n.store.OwnersHaveAll,

@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/crdt/causal"
 	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/tasks"
@@ -53,6 +54,9 @@ type Config struct {
 	// node's log. A missing row would prove nothing, so the worker waits. Nil means
 	// never.
 	Lags func(store.Partition) bool
+	// OwnersHave reports whether reads find some writes of Log. On a node that no longer owns their partition, or does
+	// not yet, they may not, so the worker waits for that too. Nil means always.
+	OwnersHave func(context.Context, store.Partition, []causal.Dot) bool
 	// Generation returns a number that changes whenever Lags becomes true. Work during which it has
 	// changed is repeated. Nil means that it never changes.
 	Generation func(store.Partition) int
@@ -103,6 +107,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Lags == nil {
 		c.Lags = func(store.Partition) bool { return false }
+	}
+	if c.OwnersHave == nil {
+		c.OwnersHave = func(context.Context, store.Partition, []causal.Dot) bool { return true }
 	}
 	if c.Generation == nil {
 		c.Generation = func(store.Partition) int { return 0 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/crdt/causal"
 	"grapevine/services/fanout/rules"
 	"grapevine/store"
 	"grapevine/store/watermark"
@@ -386,7 +387,7 @@ var errLags = errors.New("this node has not caught up with the partition")
 func (w *Worker) attempt(ctx context.Context, items []*item) error {
 	p := items[0].seen.Partition
 	generation := w.cfg.Generation(p)
-	if w.cfg.Lags(p) {
+	if w.cfg.Lags(p) || !w.cfg.Leads(p) && !w.cfg.OwnersHave(ctx, p, dotsOf(items)) {
 		return errLags
 	}
 	select {
@@ -417,6 +418,14 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 		it.tombstones, it.postponed = among(it.keys, deferred.Tombstones), among(it.keys, deferred.Postponed)
 	}
 	return nil
+}
+
+func dotsOf(items []*item) []causal.Dot {
+	dots := make([]causal.Dot, len(items))
+	for i, it := range items {
+		dots[i] = it.seen.Dot
+	}
+	return dots
 }
 
 // batchOf returns the work that is left of some items. It has each key once.

@@ -39,6 +39,37 @@ func (rp *readPath) OwnersHaveAll(ctx context.Context, slot store.Slot) bool {
 	return err == nil && owned.Covers(elsewhere)
 }
 
+// OwnersHave reports whether reads of a partition find those of some writes that this node has. Unless it serves the
+// partition, they go to its owners, so it asks all that are reachable.
+func (rp *readPath) OwnersHave(ctx context.Context, p store.Partition, dots []causal.Dot) bool {
+	if rp.copies.serves(p) {
+		return true
+	}
+	writes := causal.NewVector()
+	for _, d := range dots {
+		if rp.partitions[p].has(d) {
+			writes.Add(d)
+		}
+	}
+	if writes.Empty() {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, readAttempt)
+	defer cancel()
+	isServed := false
+	for _, owner := range rp.placement.Load().sets[p].owners {
+		if !rp.net.alive(owner) {
+			continue
+		}
+		a, err := rp.antiEntropy.exchangeVectors(ctx, owner, []store.Partition{p})
+		if err != nil || a.ready(p) && !a.vectors[0].Covers(writes) {
+			return false
+		}
+		isServed = isServed || a.ready(p)
+	}
+	return isServed
+}
+
 // CatchUpAfterFailover fetches what the other reachable owners of a slot have, if this node is an owner and the usual
 // coordinator has failed. It does so once after each change of reachability, and returns store.ErrUnavailable until
 // that has succeeded.

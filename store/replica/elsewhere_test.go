@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
 )
@@ -70,6 +71,36 @@ func TestAnOwnerThatStandsInSaysSoUntilItHasWhatTheOthersHave(t *testing.T) {
 		c.eventually("it has caught up", func() error { return c.on(next).CatchUpAfterFailover(ctx, k.Slot) })
 		if c.value(ctx, next, k) != long {
 			t.Error("it lacks the write")
+		}
+	})
+}
+
+func TestTheOwnersHaveTheWriteOfANodeThatIsNoneOnlyOnceItIsHandedOver(t *testing.T) {
+	t.Parallel()
+	simulate(t, 5, lan, func(c *cluster) {
+		ctx := context.Background()
+		k, owners, others := c.away()
+		c.net.Partition(owners, others)
+		var hint store.Receipt
+		c.eventually("a hint is stored", func() (err error) {
+			hint, err = c.on(others[0]).Write(ctx, put(k, "hint"))
+			return err
+		})
+		have := func() bool { return c.on(others[0]).OwnersHave(ctx, hint.Partition, []causal.Dot{hint.Dot}) }
+		if have() {
+			c.t.Error("they have it during the split")
+		}
+		c.net.Heal()
+		c.eventually("they have it", func() error {
+			if !have() {
+				return store.ErrUnavailable
+			}
+			return nil
+		})
+		for _, owner := range owners {
+			if c.value(ctx, owner, k) != "hint" {
+				c.t.Errorf("%s does not have it", owner)
+			}
 		}
 	})
 }

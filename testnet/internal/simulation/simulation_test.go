@@ -88,6 +88,7 @@ func ringChanges() map[string]simulation.Schedule {
 		"the only owner that a departure has left loses its disk":      recorded(61013),
 		"an object survives the loss of its partition":                 recorded(151587),
 		"a job survives the disks that had its queue":                  recorded(160512),
+		"a forgotten node returns with the only copy of an object":     recorded(820257),
 	}
 }
 
