@@ -231,7 +231,7 @@ func TestASplitIsOneProblemOnBothSides(t *testing.T) {
 	}
 }
 
-func TestTwoNodesThatAreDownAreSaidToHoldUpMastodonApps(t *testing.T) {
+func TestTwoNodesThatAreDownAreSaidToHoldUpMastodonAppsAndS3(t *testing.T) {
 	t.Parallel()
 	s := cluster(5)
 	s.Nodes[0].Member.Self = true
@@ -241,6 +241,10 @@ func TestTwoNodesThatAreDownAreSaidToHoldUpMastodonApps(t *testing.T) {
 		if r := Of(s); strings.Contains(strings.Join(r.Problems[0].Follows, "\n"), "Mastodon apps") != want {
 			t.Errorf("with %d down: %+v", down+1, r.Problems)
 		}
+	}
+	s.Owners = s.Owners[:1]
+	if r := Of(s); !strings.Contains(strings.Join(r.Problems[0].Follows, "\n"), "S3") {
+		t.Errorf("once they are replaced: %+v", r.Problems)
 	}
 }
 

@@ -110,24 +110,31 @@ func (s Reports) silentFindings(silent []View) (found []finding.Finding) {
 // consequences returns the consequences of the absence of nodes.
 func (s Reports) consequences(silent []View) []string {
 	out := s.complaintsAbout(silent)
-	if lost := s.lost(silent); lost != "" {
+	switch lost, members, hasData := s.lost(silent), s.countMembers(silent), s.ownsAny(silent); {
+	case lost != "":
 		out = append(out, lost)
-	} else if s.maySplit(silent) {
+	case members > 1 && hasData:
 		out = append(out, "Mastodon apps get 503 for lists with new posts, since those nodes may be accepting others")
+	case members > 1:
+		out = append(out, "S3 and federated sign-ups get 503 for the partitions that two of those nodes had")
 	}
 	return slices.Concat(out, s.missingCopies(silent), s.placeInRing(silent))
 }
 
-// maySplit reports whether silent nodes can be a side of a split that accepts posts: two members, one with data.
-func (s Reports) maySplit(silent []View) bool {
-	members, hasData := 0, false
+// countMembers returns how many of some nodes are in the ring. Two can be a side of a split that accepts writes.
+func (s Reports) countMembers(nodes []View) (n int) {
 	for _, m := range s.Ring.Members {
-		if m.State != Gone && slices.ContainsFunc(silent, func(v View) bool { return v.Member.ID == m.ID }) {
-			members++
-			hasData = hasData || slices.ContainsFunc(s.Owners, func(ids []string) bool { return slices.Contains(ids, m.ID) })
+		if m.State != Gone && slices.ContainsFunc(nodes, func(v View) bool { return v.Member.ID == m.ID }) {
+			n++
 		}
 	}
-	return members > 1 && hasData
+	return n
+}
+
+func (s Reports) ownsAny(nodes []View) bool {
+	return slices.ContainsFunc(nodes, func(v View) bool {
+		return slices.ContainsFunc(s.Owners, func(ids []string) bool { return slices.Contains(ids, v.Member.ID) })
+	})
 }
 
 // placeInRing returns a note on each silent node that holds up a change of the ring, or is not needed.
