@@ -93,6 +93,7 @@ type testGateway struct {
 
 	address string
 	key     social.AccessKey // of the first account
+	owner   string           // its ID
 }
 
 const maxConnections = 64
@@ -126,7 +127,7 @@ func newTestGateway(t *testing.T) *testGateway {
 	return &testGateway{[]string{
 		"AWS_ACCESS_KEY_ID=" + ada.AccessKey, "AWS_SECRET_ACCESS_KEY=" + ada.SecretKey, "OTHER_ACCESS_KEY_ID=" + bob.AccessKey, "OTHER_SECRET_ACCESS_KEY=" + bob.SecretKey,
 		"AWS_ENDPOINT_URL=http://" + l.Addr().String(), "AWS_DEFAULT_REGION=" + s3.Region, "AWS_EC2_METADATA_DISABLED=true",
-	}, stranger, l.Addr().String(), ada}
+	}, stranger, l.Addr().String(), ada, id}
 }
 
 // run runs a program with the keys in its environment, where all S3 clients look for them.

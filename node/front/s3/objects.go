@@ -159,8 +159,15 @@ func (g *Gateway) GetObject(request context.Context, in *s3.GetObjectInput) (*s3
 		if err != nil {
 			return nil, g.s3Error(err, *in.Bucket, "")
 		}
-		if _, err := r.Seek(got.from, io.SeekStart); err != nil {
-			return nil, errors.Join(err, r.Close())
+		if _, err = r.Seek(got.from, io.SeekStart); err == nil {
+			err = r.Preload()
+		}
+		if err != nil {
+			_ = r.Close() // it only frees memory
+			if errors.Is(err, store.ErrNotFound) && g.replaced(request, in, got.object) {
+				continue
+			}
+			return nil, g.s3Error(err, *in.Bucket, "")
 		}
 		got.Body = payload{io.LimitReader(r, *got.ContentLength), r, *got.ContentLength}
 		return &got.GetObjectOutput, nil

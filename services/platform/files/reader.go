@@ -107,25 +107,44 @@ func (r *Reader) Send(w io.Writer, n int64) (sent int64, err error) {
 	return sent, nil
 }
 
-// copyTo lets w read up to n bytes of the current block directly from its file on disk. It returns
-// 0 if there is no such file.
-func (r *Reader) copyTo(w io.ReaderFrom, n int64) (int64, error) {
+// Preload fetches the current block unless it is on this node's disk, for a caller that cannot report an error once
+// it has begun to send.
+func (r *Reader) Preload() error {
+	if r.at >= r.file.Size {
+		return nil
+	}
+	if f, _, _ := r.openBlock(); f != nil {
+		return f.Close()
+	}
+	b, err := r.next(1)
+	r.at -= int64(len(b))
+	return err
+}
+
+// openBlock returns the current block's file on disk, or nil if there is none, and the offset of the next byte in it.
+func (r *Reader) openBlock() (f *os.File, size, from int64) {
 	blocks, ok := r.s.cfg.Blocks.(interface {
 		Open(store.BlockID) (f *os.File, size int64)
 	})
 	if !ok {
-		return 0, nil
+		return nil, 0, 0
 	}
 	i, err := r.find()
 	if err != nil {
-		return 0, nil // next will report any error
+		return nil, 0, 0 // next will report any error
 	}
-	f, size := blocks.Open(r.pieces[i].id)
+	f, size = blocks.Open(r.pieces[i].id)
+	return f, size, r.at - r.pieces[i].offset
+}
+
+// copyTo lets w read up to n bytes of the current block directly from its file on disk. It returns
+// 0 if there is no such file.
+func (r *Reader) copyTo(w io.ReaderFrom, n int64) (int64, error) {
+	f, size, from := r.openBlock()
 	if f == nil {
 		return 0, nil
 	}
 	defer f.Close()
-	from := r.at - r.pieces[i].offset
 	if _, err := f.Seek(from, io.SeekStart); err != nil || from >= size {
 		return 0, nil
 	}
