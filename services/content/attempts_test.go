@@ -307,6 +307,18 @@ func TestAHiddenAttemptOfAReplyStaysHidden(t *testing.T) {
 	})
 }
 
+func TestAReplyThatIsShownAgainUnderItsOtherIDIsNotHidden(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		parent := a.send(http.StatusCreated, 0, a.bob, "POST /v1/posts", "", `{"text":"parent"}`)
+		first, second, heal := a.twice(fmt.Sprintf(`{"text":"once","reply_to":%q}`, parent))
+		a.send(http.StatusNoContent, 0, a.bob, "PUT /v1/posts/"+first+"/hidden", "", "")
+		time.Sleep(time.Second)
+		a.send(http.StatusNoContent, 1, a.bob, "DELETE /v1/posts/"+second+"/hidden", "", "")
+		heal()
+		a.Reads(2, a.cyd, "/v1/posts/"+parent+"/thread", "once")
+	})
+}
+
 func TestRepostsOfBothAttemptsBecomeOneThatBothIDsLeadTo(t *testing.T) {
 	withAttempts(t, func(a attempts) {
 		a.AllowOneCopy()

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
@@ -86,32 +87,73 @@ func TestOfTheChangesToBothAttemptsTheLaterWinsInEachField(t *testing.T) {
 	})
 }
 
+// switches sends bob's request for each thing that he can switch on or off for a post, and lets a moment pass.
+func (a attempts) switches(node int, method, id string) {
+	for _, action := range []string{"/like", "/repost", "/bookmark", "/mute"} {
+		a.send(http.StatusNoContent, node, a.bob, method+" /v1/posts/"+id+action, "", "")
+	}
+	time.Sleep(time.Second)
+}
+
+// areSwitched checks on all nodes whether those are on.
+func (a attempts) areSwitched(id string, on bool) {
+	a.T.Helper()
+	want := social.PostCounts{}
+	if on {
+		want = social.PostCounts{Likes: 1, Reposts: 1}
+	}
+	for i := range a.Nodes {
+		a.Counts(i, a.bob, id, want)
+		v := a.read(i, id).Viewer
+		a.Equal(fmt.Sprint(on, on, on, on), v.Liked, v.Reposted, v.Bookmarked, v.Muted)
+		a.Equal(fmt.Sprint(want.Reposts), len(a.AppSees(i, a.bob, "/api/v1/accounts/"+a.bob.ID+"/statuses")))
+	}
+}
+
+// Each order has the attempt and the method of its requests, which go to the side of a split that has that attempt.
+func TestTheLastSwitchOnEitherAttemptWins(t *testing.T) {
+	for _, order := range []string{
+		"0 PUT,1 PUT,0 DELETE", "0 PUT,1 PUT,1 DELETE", "1 PUT,0 DELETE", "0 PUT,1 DELETE",
+		"0 DELETE,1 PUT", "1 DELETE,0 PUT", "0 PUT,1 PUT,0 DELETE,1 PUT", "0 PUT,1 PUT,1 DELETE,0 PUT",
+	} {
+		t.Run(order, func(t *testing.T) {
+			withAttempts(t, func(a attempts) {
+				first, second, heal := a.twice(`{"text":"once"}`)
+				for request := range strings.SplitSeq(order, ",") {
+					side := int(request[0] - '0')
+					a.switches(side, request[2:], []string{first, second}[side])
+				}
+				heal()
+				a.Settle()
+				a.areSwitched(second, strings.HasSuffix(order, "PUT"))
+			})
+		})
+	}
+}
+
+func TestARepeatOnANodeThatHasNotHeardOfTheMergeWinsOverAnEarlierRemoval(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		first, second := a.missMerge(`{"text":"once"}`, func(id string) { a.switches(0, "PUT", id) }, nothing)
+		a.switches(1, "DELETE", second)
+		a.Settle()
+		a.switches(0, "PUT", first)
+		a.Heal()
+		a.Settle()
+		a.areSwitched(second, true)
+	})
+}
+
 func TestWhatIsUndoneOnANodeThatHasNotHeardOfTheMergeIsUndone(t *testing.T) {
 	for _, doesAgain := range []bool{false, true} {
 		t.Run(fmt.Sprint("done again: ", doesAgain), func(t *testing.T) {
 			withAttempts(t, func(a attempts) {
-				each := func(method string) func(id string) {
-					return func(id string) {
-						for _, action := range []string{"/like", "/repost", "/bookmark"} {
-							a.send(http.StatusNoContent, 0, a.bob, method+" /v1/posts/"+id+action, "", "")
-						}
-					}
-				}
-				first, second := a.missMerge(`{"text":"once"}`, each("PUT"), nothing)
+				first, second := a.missMerge(`{"text":"once"}`, func(id string) { a.switches(0, "PUT", id) }, nothing)
 				a.Counts(1, nil, second, social.PostCounts{Likes: 1, Reposts: 1})
-				each("DELETE")(first)
-				want := social.PostCounts{}
-				if doesAgain {
-					each("PUT")(first)
-					want = social.PostCounts{Likes: 1, Reposts: 1}
+				if a.switches(0, "DELETE", first); doesAgain {
+					a.switches(0, "PUT", first)
 				}
 				a.Heal()
-				for i := range a.Nodes {
-					a.Counts(i, a.bob, second, want)
-					v := a.read(i, second).Viewer
-					a.Equal(fmt.Sprint(doesAgain, doesAgain, doesAgain), v.Liked, v.Reposted, v.Bookmarked)
-					a.Equal(fmt.Sprint(want.Reposts), len(a.AppSees(i, a.bob, "/api/v1/accounts/"+a.bob.ID+"/statuses")))
-				}
+				a.areSwitched(second, doesAgain)
 			})
 		})
 	}

@@ -33,8 +33,8 @@ func (s *Service) detachments(ctx context.Context, first, parent string, replies
 			if v == nil || v.post.Author == host || v.post.Author == first {
 				continue
 			}
+			authors, places = append(authors, v.post.Author), append(places, i)
 			for _, id := range v.ids() {
-				authors, places = append(authors, v.post.Author), append(places, i)
 				keys = append(keys, schema.HiddenReply(host, id))
 			}
 		}
@@ -45,12 +45,13 @@ func (s *Service) detachments(ctx context.Context, first, parent string, replies
 		if err != nil {
 			return nil, err
 		}
-		hidden, err := s.hiddenReplies(ctx, host, keys)
+		hidden, err := s.hiddenReplies(ctx, host, keys, len(keys) > len(places))
 		if err != nil {
 			return nil, err
 		}
 		for n, i := range places {
-			if n < len(hidden) && hidden[n].Exists() {
+			own := hidden[:min(len(hidden), len(replies[i].ids()))]
+			if hidden = hidden[len(own):]; schema.IsOnForAny(own) {
 				found[i] = detachment{hiddenBy: host}
 			}
 			found[i].isAttached = found[i].isAttached && !blocked[authors[n]]
@@ -60,9 +61,14 @@ func (s *Service) detachments(ctx context.Context, first, parent string, replies
 }
 
 // hiddenReplies reads some rows of a host, or returns none if it has never hidden a reply.
-func (s *Service) hiddenReplies(ctx context.Context, host string, keys []store.Key) ([]crdt.Row, error) {
+func (s *Service) hiddenReplies(
+	ctx context.Context, host string, keys []store.Key, anyMerged bool,
+) ([]crdt.Row, error) {
 	if a, err := s.accounts(ctx, host); err != nil || !a[0].hidesReplies {
 		return nil, err
+	}
+	if anyMerged {
+		ctx = withRemovals(ctx)
 	}
 	return s.rows.GetMany(ctx, keys)
 }

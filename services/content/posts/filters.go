@@ -16,6 +16,7 @@ import (
 
 // viewerFilters holds a viewer's filters and muted threads.
 type viewerFilters struct {
+	user    string
 	filters []compiledFilter
 	threads map[string]time.Time // when each was muted
 	bySlot  map[uint16][]string  // the same threads
@@ -57,7 +58,7 @@ func (s *Service) filtersFor(ctx context.Context, viewer social.Identity, self a
 }
 
 func (s *Service) readFilters(ctx context.Context, user string) (viewerFilters, error) {
-	found := viewerFilters{threads: map[string]time.Time{}, bySlot: map[uint16][]string{}}
+	found := viewerFilters{user: user, threads: map[string]time.Time{}, bySlot: map[uint16][]string{}}
 	stored, err := lookup.Filters(ctx, s.rows, user)
 	if err != nil {
 		return found, err

@@ -63,11 +63,11 @@ func (s *Service) unmark(ctx context.Context, who social.Identity, id string, ke
 	if err = s.mark(ctx, removal); !errors.Is(err, store.ErrNotFound) {
 		return cmp.Or(err, unseen)
 	}
-	moved, err := s.movedFrom(ctx, removal.Key)
+	merged, err := s.mergedActions(ctx, removal.Key)
 	if err != nil {
 		return err
 	}
-	return cmp.Or(s.unmarkAll(ctx, who, append(schema.Others(moved), id), key), unseen)
+	return cmp.Or(s.unmarkAll(ctx, who, append(schema.Others(merged), id), key), unseen)
 }
 
 func (s *Service) unmarkAll(

@@ -60,20 +60,23 @@ func (s *Service) stored(ctx context.Context, id string) (*view, error) {
 	})
 }
 
-// movedFrom returns the likes, bookmarks or reposts that were moved from some keys. The node that has them may not have
-// heard of the merge, so they are looked for among those of the posts that may be later attempts.
-func (s *Service) movedFrom(ctx context.Context, keys ...store.Key) (moved []store.Entry, _ error) {
+// withRemovals returns a context for reads that need the time of a removal, which caches do not keep.
+func withRemovals(ctx context.Context) context.Context { return store.ConfirmReads(ctx) }
+
+// mergedActions returns the likes, bookmarks or reposts of the post into which that of some keys was merged. The node
+// that has them may not have heard of the merge, so they are looked for among those of all later attempts.
+func (s *Service) mergedActions(ctx context.Context, keys ...store.Key) (actions []store.Entry, _ error) {
 	const chunk = 200
 	for _, k := range keys {
 		user, attempt, _ := schema.Split(k)
 		for after := attempt; ; {
 			found, err := s.rows.Scan(ctx, schema.Of(k.Family, user, after, false, chunk))
 			if err != nil {
-				return nil, fmt.Errorf("read what was moved from post %s: %w", attempt, err)
+				return nil, fmt.Errorf("read what became of an action on post %s: %w", attempt, err)
 			}
 			for _, e := range found {
-				if after = schema.Other(e.Key); schema.WasMovedFrom(e.Row, attempt) {
-					moved = append(moved, e)
+				if after = schema.Other(e.Key); slices.Contains(schema.NamedAttempts(e.Row), attempt) {
+					actions = append(actions, e)
 				}
 			}
 			if len(found) < chunk || !schema.MayBeAttempts(attempt, after) {
@@ -81,7 +84,7 @@ func (s *Service) movedFrom(ctx context.Context, keys ...store.Key) (moved []sto
 			}
 		}
 	}
-	return moved, nil
+	return actions, nil
 }
 
 // addMerged fills the places in seen whose IDs were merged into a post that it lacks.

@@ -94,6 +94,9 @@ func (s *Service) mutedSince(ctx context.Context, sc viewerFilters, posts []*vie
 	threads, err := optional(s.threads(ctx, posts))
 	for i, thread := range threads {
 		ids, err := s.threadIDs(ctx, sc, thread)
+		if err == nil && len(ids) > 1 {
+			ids, err = s.unlessUnmuted(ctx, sc.user, ids)
+		}
 		if err != nil {
 			return since, err
 		}
@@ -106,15 +109,33 @@ func (s *Service) mutedSince(ctx context.Context, sc viewerFilters, posts []*vie
 	return since, err
 }
 
+// unlessUnmuted returns the IDs of a merged post, or none if the user's last action on any of them was to unmute it.
+func (s *Service) unlessUnmuted(ctx context.Context, user string, ids []string) ([]string, error) {
+	keys := make([]store.Key, len(ids))
+	for i, id := range ids {
+		keys[i] = schema.MutedThread(user, id)
+	}
+	rows, err := s.rows.GetMany(withRemovals(ctx), keys)
+	if err != nil || !schema.IsOnForAny(rows) {
+		return nil, err
+	}
+	return ids, nil
+}
+
 // threadIDs returns the IDs under which the viewer may have muted a thread. A reply and a mute can name different
-// attempts of its first post. That post is read only if a mute is close enough in time to be of another attempt.
+// attempts of its first post. That post is read only if a mute is close enough in time to be of one of them.
 func (s *Service) threadIDs(ctx context.Context, sc viewerFilters, thread string) ([]string, error) {
 	slot, _ := social.SlotOf(thread)
-	if !slices.ContainsFunc(sc.bySlot[slot], func(muted string) bool { return schema.MayBeAttempts(muted, thread) }) {
+	isNear := func(muted string) bool { return muted == thread || schema.MayBeAttempts(muted, thread) }
+	if !slices.ContainsFunc(sc.bySlot[slot], isNear) {
 		return []string{thread}, nil
 	}
+	_, isMuted := sc.threads[thread]
+	if isMuted { // which stands while the post is unreachable
+		ctx = store.WithFallback(ctx)
+	}
 	first, err := s.stored(ctx, thread)
-	if social.KindOf(err) == social.NotFound {
+	if social.KindOf(err) == social.NotFound || isMuted && errors.Is(err, store.ErrUnavailable) {
 		return []string{thread}, nil
 	} else if err != nil {
 		return nil, err

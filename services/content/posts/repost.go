@@ -170,11 +170,11 @@ func (s *Service) removeReposts(ctx context.Context, who social.Identity, origin
 			schema.Unrepost(schema.PrivatelyReposted(who.User, original), rows[1]))
 		named := slices.Concat(schema.RepostsIn(rows[0]), schema.RepostsIn(rows[1]))
 		if len(named) == 0 {
-			moved, err := s.movedFrom(tx, repostKeys(who, original)...)
+			merged, err := s.mergedActions(tx, repostKeys(who, original)...)
 			if err != nil {
 				return err
 			}
-			for _, e := range moved {
+			for _, e := range merged {
 				ms, named = append(ms, schema.Unrepost(e.Key, e.Row)...), append(named, schema.RepostsIn(e.Row)...)
 			}
 		}

@@ -80,6 +80,9 @@ func (d *derivation) one(ctx context.Context, k store.Key) error {
 	if err := d.applyRule(ctx, k, row); err != nil {
 		return fmt.Errorf("fan out %s: %w", k, err)
 	}
+	if err := d.nameAttempts(ctx, k, row); err != nil {
+		return fmt.Errorf("name the attempts in %s: %w", k, err)
+	}
 	if err := d.withhold(ctx, store.Entry{Key: k, Row: row}); err != nil {
 		return fmt.Errorf("check whether %s is counted: %w", k, err)
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"grapevine/crdt"
-	"grapevine/crdt/hlc"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
@@ -122,14 +121,12 @@ func (d *derivation) movedAction(ctx context.Context, old, moved store.Key) ([]s
 	if err = cmp.Or(unread, err); err != nil || !action.Exists() {
 		return nil, err
 	}
-	there, _ := schema.SplitUndone(found[0], func(attempt string) hlc.Timestamp {
-		if attempt != schema.First(old) {
-			return 0
-		}
-		return action.RemovedAt
-	})
+	there := found[0]
+	if schema.ActedAt(there) <= action.RemovedAt { // it is about to end
+		there.Births = nil
+	}
 	var ms []store.Mutation
-	if !there.Exists() && there.RemovedAt < action.Time() { // otherwise it was done, or undone since, on that post
+	if !there.Exists() && there.RemovedAt < schema.ActedAt(action) { // otherwise it was done, or undone since, there
 		ms = []store.Mutation{movedSource(action, old, source)}
 	}
 	if old.Family != schema.FamilyRepost && old.Family != schema.FamilyPrivateRepost {
@@ -143,17 +140,17 @@ func (d *derivation) movedAction(ctx context.Context, old, moved store.Key) ([]s
 		ms[0].Value = stays.Value
 	}
 	id := string(stays.Value)
-	if post, err := d.getFromAnyNode(schema.Post(id)); err != nil || !post.Exists() {
-		return schema.RepostRemoval(otherSide(old), action), err
+	post, err := d.getFromAnyNode(schema.Post(id))
+	if post.Exists() { // otherwise a removal has deleted it, and then lost to a repeat: see restoreRepost
+		err = d.set(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldRepostOf, schema.First(moved))))
 	}
-	err = d.set(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldRepostOf, schema.First(moved))))
 	return append(ms, duplicateReposts(source, action, id)...), err
 }
 
 // movedSource is copyOf for an action whose reverse index row was old. The copy causes the same notification.
 func movedSource(action crdt.Row, old, source store.Key) store.Mutation {
 	m := copyOf(action, source)
-	isOutdated := func(f store.FieldValue) bool { return f.ID == schema.FieldMoved || f.ID == schema.FieldMovedFrom }
+	isOutdated := func(f store.FieldValue) bool { return f.ID == schema.FieldMoved || f.ID == schema.FieldAttempts }
 	m.Fields = slices.DeleteFunc(m.Fields, isOutdated)
 	if schema.KindOf(source.Family).Switched {
 		m.Fields = append(m.Fields, schema.MovedFrom(store.Entry{Key: otherSide(old), Row: action}))
@@ -164,4 +161,38 @@ func movedSource(action crdt.Row, old, source store.Key) store.Mutation {
 		m.Fields = append(m.Fields, store.FieldValue{ID: schema.FieldMoved, Value: schema.EncodeCause(cause)})
 	}
 	return m
+}
+
+// undoable are the families under a post that list the actions which a later removal on any attempt ends.
+var undoable = []store.Family{schema.FamilyLike, schema.FamilyBookmark, schema.FamilyRepost, schema.FamilyPrivateRepost}
+
+// nameAttempts makes the actions on a merged post name its other attempts, given a new action or former ID.
+func (d *derivation) nameAttempts(ctx context.Context, k store.Key, row crdt.Row) error {
+	name := func(action store.Key, attempts []string) error {
+		source, err := d.getFromAnyOwner(otherSide(action))
+		if ms := schema.NameAttempts(store.Entry{Key: otherSide(action), Row: source}, attempts); len(ms) > 0 {
+			_, err = d.rows.Write(ctx, store.Write{Mutations: ms})
+		}
+		if errors.Is(err, store.ErrNotFound) {
+			return nil // it has been undone
+		}
+		return err
+	}
+	switch id, attempt, _ := schema.Split(k); {
+	case !row.Exists():
+	case slices.Contains(undoable, k.Family):
+		post, err := d.get(schema.Post(id))
+		if attempts := schema.FormerIDs(post); len(attempts) > 0 {
+			return name(k, attempts)
+		}
+		return err
+	case k.Family == schema.FamilyFormerID:
+		for _, family := range undoable {
+			err := d.each(family, schema.Post(id), func(e store.Entry) error { return name(e.Key, []string{attempt}) })
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

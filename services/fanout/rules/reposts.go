@@ -28,7 +28,7 @@ func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) er
 			return err
 		}
 	}
-	if row.RemovedAt == 0 {
+	if row.RemovedAt == 0 && len(schema.NamedAttempts(row)) == 0 {
 		return nil
 	}
 	if err := d.removeUndoneReposts(ctx, k, row); err != nil || !row.Exists() {

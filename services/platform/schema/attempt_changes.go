@@ -8,13 +8,12 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/crdt/hlc"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-// A node that has not heard of a merge can still change the attempt that is gone, or undo a like of it. Either meets a
-// row that has ended. So a change is also a birth of the key's row, and a moved like names the row that it came from.
+// A node that has not heard of a merge can still change the attempt that is gone. That update meets a row that has
+// ended, so a change is also a birth of the key's row.
 
 // ChangePost returns the mutations that set fields of a post, or of the post that it has been merged into. The first
 // is that of its row.
@@ -110,76 +109,4 @@ func (a attempt) takeLateChanges(changes []change) []store.Mutation {
 		ms = append(ms, UseMedia(PostMedia(a.ID, file))...)
 	}
 	return ms
-}
-
-// movedFrom is an element of FieldMovedFrom.
-type movedFrom struct {
-	_       struct{} `cbor:",toarray"`
-	Attempt string
-	At      hlc.Timestamp // of the action on it
-}
-
-func movesOf(action crdt.Row, b crdt.Birth) (moves []movedFrom) {
-	if value, isMoved := fieldOf(action, b, FieldMovedFrom); isMoved {
-		_ = decoding.Unmarshal(value, &moves) // a malformed one names no attempt
-	}
-	return moves
-}
-
-// MovedFrom returns the field for the copy of a like, bookmark or repost of an attempt.
-func MovedFrom(action store.Entry) store.FieldValue {
-	last, _ := action.Row.Last()
-	moves := append(movesOf(action.Row, last), movedFrom{Attempt: Other(action.Key), At: last.Time})
-	return store.FieldValue{ID: FieldMovedFrom, Value: encode(moves)}
-}
-
-// WasMovedFrom reports whether a like, bookmark or repost was first made on an attempt.
-func WasMovedFrom(action crdt.Row, attempt string) bool {
-	return slices.ContainsFunc(action.Births, func(b crdt.Birth) bool {
-		return slices.ContainsFunc(movesOf(action, b), func(m movedFrom) bool { return m.Attempt == attempt })
-	})
-}
-
-// SplitUndone divides a like, bookmark or repost into the births that stand, and those that were moved from an attempt
-// on which they have been undone. removedAt returns the RemovedAt of the same action on an attempt.
-func SplitUndone(action crdt.Row, removedAt func(attempt string) hlc.Timestamp) (stands, undone crdt.Row) {
-	stands = action
-	stands.Births = slices.DeleteFunc(slices.Clone(action.Births), func(b crdt.Birth) bool {
-		isUndone := slices.ContainsFunc(movesOf(action, b), func(m movedFrom) bool { return removedAt(m.Attempt) >= m.At })
-		if isUndone {
-			undone.Births = append(undone.Births, b)
-		}
-		return isUndone
-	})
-	return stands, undone
-}
-
-// settleMoved returns the mutations, if any, that end a like, bookmark or repost whose original has been undone, or the
-// original of one that stands. So no node has both, and removes only the original.
-func settleMoved(action store.Entry, get func(store.Key) crdt.Row) []store.Mutation {
-	k := action.Key
-	isRepost := k.Family == FamilyReposted || k.Family == FamilyPrivatelyReposted
-	if !isRepost && k.Family != FamilyLiked && k.Family != FamilyBookmarked || !IsSet(action.Row, FieldMovedFrom) {
-		return nil
-	}
-	on := func(attempt string) store.Key { return pair(k.Family, First(k), attempt) }
-	_, undone := SplitUndone(action.Row, func(attempt string) hlc.Timestamp { return get(on(attempt)).RemovedAt })
-	if undone.Exists() {
-		ms := []store.Mutation{RemoveAsRead(k, undone)}
-		for _, id := range RepostsIn(undone) {
-			if isRepost && get(Post(id)).Exists() {
-				ms = append(ms, RepostPostRemoval(k, id)...)
-			}
-		}
-		return ms
-	}
-	for _, b := range action.Row.Births {
-		for _, m := range movesOf(action.Row, b) {
-			original := get(on(m.Attempt))
-			if last, exists := original.Last(); exists && last.Time <= m.At {
-				return []store.Mutation{RemoveAsRead(on(m.Attempt), original)}
-			}
-		}
-	}
-	return nil
 }

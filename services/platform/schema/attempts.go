@@ -63,7 +63,7 @@ func MergedInto(attempt string) store.Range { return Of(FamilyMergedInto, attemp
 // Reconcile is the replica.Config.Reconcile that leaves one attempt of a post, of a message in a channel, or of the
 // report on a held post. It returns the mutations that end one of the others, or carry over what was done to it.
 func (v ClusterVersion) Reconcile(changed store.Entry, get func(store.Key) crdt.Row) []store.Mutation {
-	if ms := settleMoved(changed, get); len(ms) > 0 {
+	if ms := settleAction(changed, get); len(ms) > 0 {
 		return ms
 	}
 	key := changed

@@ -136,8 +136,8 @@ var (
 	// The repost is unlisted. Fan-out needs that to write its post again.
 	FieldUnlistedRepost = field(Field{Number: 135, Name: "unlisted", Feature: TimedRemovals},
 		FamilyReposted, FamilyPrivatelyReposted)
-	// See MovedFrom.
-	FieldMovedFrom = field(Field{Number: 136, Name: "moved from", Feature: mergedAttempts},
+	// See NamedAttempts.
+	FieldAttempts = field(Field{Number: 136, Name: "other attempts", Feature: mergedAttempts},
 		FamilyLiked, FamilyBookmarked, FamilyReposted, FamilyPrivatelyReposted)
 	// The Cause that a like or repost had before it was moved from an attempt.
 	FieldMoved   = field(Field{Number: 134, Name: "moved", Feature: mergedAttempts}, FamilyLiked, FamilyReposted)
