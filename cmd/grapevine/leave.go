@@ -282,6 +282,7 @@ type forgetVerb struct {
 func (forgetVerb) Help() string {
 	return `Use this when the disk of a node is lost. The other nodes restore its copies from one another. Writes
 that only the lost node had are gone; if it does come back, it joins as a new node and they are merged.
+Make sure that it is stopped. If it is only cut off, both sides may confirm conflicting writes to S3.
 
   grapevine status
   grapevine forget 7Qx3fK2a --secret-file secret
@@ -316,7 +317,7 @@ func (v *forgetVerb) Run(c *console) error {
 	if v.Revoke {
 		return v.revoke(c, target)
 	}
-	if err := v.confirm(c, "forget node %s and the writes that only it has", target); err != nil {
+	if err := v.confirm(c, "forget node %s, which must be stopped, and the writes that only it has", target); err != nil {
 		return err
 	}
 	d, err := v.remove(c, api.Forget)

@@ -110,13 +110,13 @@ func (s Reports) silentFindings(silent []View) (found []finding.Finding) {
 // consequences returns the consequences of the absence of nodes.
 func (s Reports) consequences(silent []View) []string {
 	out := s.complaintsAbout(silent)
-	switch lost, members, hasData := s.lost(silent), s.countMembers(silent), s.ownsAny(silent); {
-	case lost != "":
+	if lost := s.lost(silent); lost != "" {
 		out = append(out, lost)
-	case members > 1 && hasData:
-		out = append(out, "Mastodon apps get 503 for lists with new posts, since those nodes may be accepting others")
-	case members > 1:
-		out = append(out, "S3 and federated sign-ups get 503 for the partitions that two of those nodes had")
+	} else if s.countMembers(silent) > 1 {
+		if s.ownsAny(silent) {
+			out = append(out, "Mastodon apps get 503 for lists with new posts, since those nodes may be accepting others")
+		}
+		out = append(out, "S3 and federated sign-ups get 503 for the partitions that two of those nodes have had")
 	}
 	return slices.Concat(out, s.missingCopies(silent), s.placeInRing(silent))
 }
