@@ -105,8 +105,9 @@ var notImported = map[store.Family][]uint8{
 		schema.FieldConversion, schema.FieldPlayback, schema.FieldHashes, // follows from the content
 		schema.FieldDue, schema.FieldReport, schema.FieldAction, schema.FieldSource, schema.FieldCopy, // of files that are not the account's media
 	},
-	schema.FamilyFollowing: {schema.FieldSince}, // the import follows anew
-	schema.FamilyLiked:     {schema.FieldMoved, schema.FieldSince, schema.FieldFederates},
+	schema.FamilyFollowing:  {schema.FieldSince}, // the import follows anew
+	schema.FamilyLiked:      {schema.FieldMoved, schema.FieldAttempts, schema.FieldSince, schema.FieldFederates},
+	schema.FamilyBookmarked: {schema.FieldAttempts},
 	schema.FamilyJob: { // the job is new
 		schema.FieldResult, schema.FieldJobErrors, schema.FieldJobErrorCode, schema.FieldJobProgress,
 		schema.FieldJobOrigin, schema.FieldAuthorized,
