@@ -25,7 +25,7 @@ type base struct {
 	partitions  []*partition              // set before placement
 	known       chan struct{}             // closed when placement is set
 	ringChanged signal
-	nonVoting   nonVoting // changes before placement
+	histories   histories // change before placement
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -36,7 +36,7 @@ type base struct {
 
 func newBase(cfg Config) *base {
 	b := &base{cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(), known: make(chan struct{})}
-	b.pacer, b.nonVoting.changing = &pacer{started: b.started}, make(chan struct{}, 1)
+	b.pacer, b.histories.changing = &pacer{started: b.started}, make(chan struct{}, 1)
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	return b
 }

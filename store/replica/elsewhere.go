@@ -3,15 +3,12 @@ package replica
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
-	"sync"
-
-	"golang.org/x/sync/errgroup"
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
-	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 )
 
@@ -31,12 +28,13 @@ func (rp *readPath) OwnersHaveAll(ctx context.Context, slot store.Slot) bool {
 			others = append(others, m.Node)
 		}
 	}
-	elsewhere, err := rp.writesOn(ctx, others, p, false) // first, since a hint is dropped once the owners have it
+	elsewhere, err := rp.askAbout(ctx, others, p) // first, since a hint is dropped once the owners have it
 	if err != nil {
 		return false
 	}
-	owned, err := rp.writesOn(ctx, owners, p, true)
-	return err == nil && owned.Covers(elsewhere)
+	owned, err := rp.askAbout(ctx, owners, p)
+	isBehind := func(owner p2p.NodeID) bool { return !owned[owner].ready(p) }
+	return err == nil && !slices.ContainsFunc(owners, isBehind) && owned.writes(0).Covers(elsewhere.writes(0))
 }
 
 // OwnersHave reports whether reads of a partition find those of some writes that this node has. Unless it serves the
@@ -54,20 +52,22 @@ func (rp *readPath) OwnersHave(ctx context.Context, p store.Partition, dots []ca
 	if writes.Empty() {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, readAttempt)
-	defer cancel()
-	isServed := false
-	for _, owner := range rp.placement.Load().sets[p].owners {
-		if !rp.net.alive(owner) {
-			continue
-		}
-		a, err := rp.antiEntropy.exchangeVectors(ctx, owner, []store.Partition{p})
-		if err != nil || a.ready(p) && !a.vectors[0].Covers(writes) {
+	isDown := func(owner p2p.NodeID) bool { return !rp.net.alive(owner) }
+	heard, err := rp.askAbout(ctx, slices.DeleteFunc(slices.Clone(rp.placement.Load().sets[p].owners), isDown), p)
+	maps.DeleteFunc(heard, func(_ p2p.NodeID, a *answer) bool { return !a.ready(p) })
+	for _, a := range heard {
+		if !a.vectors[0].Covers(writes) {
 			return false
 		}
-		isServed = isServed || a.ready(p)
 	}
-	return isServed
+	return err == nil && len(heard) > 0
+}
+
+// askAbout is askEach for one partition and one attempt.
+func (rp *readPath) askAbout(ctx context.Context, nodes []p2p.NodeID, p store.Partition) (answers, error) {
+	ctx, cancel := context.WithTimeout(ctx, readAttempt)
+	defer cancel()
+	return rp.askEach(ctx, nodes, vecsRequest{Partitions: []store.Partition{p}})
 }
 
 // CatchUpAfterFailover fetches what the other reachable owners of a slot have, if this node is an owner and the usual
@@ -112,37 +112,4 @@ func (nw *network) mayMissConfirmed() bool {
 		}
 		return missing > 1
 	})
-}
-
-// writesOn returns the writes of a partition that any of some nodes has.
-func (rp *readPath) writesOn(
-	ctx context.Context, nodes []p2p.NodeID, p store.Partition, mustServe bool,
-) (*causal.Vector, error) {
-	ctx, cancel := context.WithTimeout(ctx, readAttempt)
-	defer cancel()
-	var (
-		asking errgroup.Group
-		mu     sync.Mutex
-	)
-	all := causal.NewVector()
-	for _, node := range nodes {
-		asking.Go(func() error {
-			has, serves := rp.partitions[p].snapshot(), rp.copies.serves(p)
-			if node != rp.cfg.Self {
-				answer, err := rp.antiEntropy.exchangeVectors(ctx, node, []store.Partition{p})
-				if err != nil {
-					return err
-				}
-				has, serves = answer.vectors[0], answer.ready(p)
-			}
-			if mustServe && !serves {
-				return wire.ErrNotServing
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			all.Merge(has)
-			return nil
-		})
-	}
-	return all, asking.Wait()
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -95,19 +94,16 @@ func (rp *readPath) awaitArrival(ctx context.Context) map[p2p.NodeID][]store.Par
 	}
 	repeatUntil(ctx, func() bool {
 		for ps := range slices.Chunk(slices.Sorted(maps.Keys(owed)), wire.MaxVectors) {
-			answers, err := rp.askEveryNode(ctx, ps)
+			heard, err := rp.askEveryNode(ctx, ps)
 			if err != nil {
 				return false
 			}
 			for i, p := range ps {
-				held := causal.NewVector()
-				for _, a := range answers {
-					held.Merge(a.vectors[i])
-				}
+				held := heard.writes(i)
 				if owed[p] != nil { // without newer writes, and without those that only a failed node has
 					held = held.Intersect(owed[p])
 				}
-				leader, hasArrived := arrival(rp.Ring().Owners(p), answers, i, held)
+				leader, hasArrived := arrival(rp.Ring().Owners(p), heard, i, held)
 				if owed[p] = held; hasArrived {
 					delete(owed, p)
 					leaders[leader] = append(leaders[leader], p)
@@ -122,11 +118,9 @@ func (rp *readPath) awaitArrival(ctx context.Context) map[p2p.NodeID][]store.Par
 
 // arrival reports whether the owners that have answered serve some writes of the ith partition, and returns the first
 // that does, if any. It leaves out a copy that is new, or on a full disk: that can take hours, and serves no reads.
-func arrival(
-	owners []p2p.NodeID, answers map[p2p.NodeID]*answer, i int, writes *causal.Vector,
-) (leader p2p.NodeID, hasArrived bool) {
+func arrival(owners []p2p.NodeID, heard answers, i int, writes *causal.Vector) (leader p2p.NodeID, hasArrived bool) {
 	for _, owner := range slices.Backward(owners) {
-		a := answers[owner]
+		a := heard[owner]
 		if a == nil {
 			continue
 		}
@@ -141,42 +135,14 @@ func arrival(
 }
 
 // askEveryNode returns the state of some partitions on all reachable nodes that may have writes, including this one.
-func (rp *readPath) askEveryNode(ctx context.Context, ps []store.Partition) (map[p2p.NodeID]*answer, error) {
-	var (
-		asking errgroup.Group
-		mu     sync.Mutex
-	)
-	answers := map[p2p.NodeID]*answer{rp.cfg.Self: rp.ownAnswer(ps)}
-	place := rp.placement.Load()
+func (rp *readPath) askEveryNode(ctx context.Context, ps []store.Partition) (answers, error) {
+	nodes, place := []p2p.NodeID{rp.cfg.Self}, rp.placement.Load()
 	for _, m := range place.ring.View().Members() {
 		if m.Node != rp.cfg.Self && (place.members[m.Node] && rp.net.alive(m.Node) || rp.net.handsOver(m)) {
-			asking.Go(func() (err error) {
-				a, err := rp.antiEntropy.exchangeVectors(ctx, m.Node, ps)
-				mu.Lock()
-				defer mu.Unlock()
-				answers[m.Node] = a
-				return err
-			})
+			nodes = append(nodes, m.Node)
 		}
 	}
-	return answers, asking.Wait()
-}
-
-// ownAnswer is what a peer would get from exchangeVectors.
-func (rp *readPath) ownAnswer(ps []store.Partition) *answer {
-	a, isFull := &answer{partitions: ps, reply: new(vecsReply)}, rp.engine.Stats().ReadOnly
-	for _, p := range ps {
-		a.vectors = append(a.vectors, rp.partitions[p].snapshot())
-		switch {
-		case rp.copies.serves(p):
-			a.reply.Ready = append(a.reply.Ready, p)
-		case !rp.partitions[p].record().complete:
-			a.reply.Incomplete = append(a.reply.Incomplete, p)
-		case isFull:
-			a.reply.Full = append(a.reply.Full, p)
-		}
-	}
-	return a
+	return rp.askEach(ctx, nodes, vecsRequest{Partitions: ps})
 }
 
 // derivedReply has two positions in a node's change log. Both are 0 unless Serves is set.

@@ -13,7 +13,7 @@ func (rm *ringMember) loadView() error {
 	var encoded []byte
 	err := rm.engine.View(func(snapshot store.Snapshot) (err error) {
 		encoded, _, err = snapshot.Get(metaKey(metaView))
-		return cmp.Or(err, rm.nonVoting.load(snapshot))
+		return cmp.Or(err, rm.histories.load(snapshot))
 	})
 	if err != nil {
 		return err

@@ -30,8 +30,8 @@ const (
 	metaDerived = "derived" // the indexProgress
 	metaCursor  = "cursor/" // + consumer: 8 bytes
 
-	metaNonVoting = "nonvoting" // the partitions whose copy has no vote yet
-	metaSplit     = "split"     // see splitForPeers; 8 bytes
+	metaHistory = "owners/" // + partition: its history
+	metaSplit   = "split"   // see splitForPeers; 8 bytes
 )
 
 // publicIndexed is a marker in metaIndexed, meaning that spacePublic is complete. No family has

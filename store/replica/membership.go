@@ -113,13 +113,13 @@ func (rm *ringMember) installWith(v *ring.View, b store.Batch, isFounder bool) e
 		return err
 	}
 	next := newPlacement(ring.New(v), rm.cfg.Self)
-	defer rm.nonVoting.lock()()
-	var nonVoting []store.Partition
+	defer rm.histories.lock()()
+	var changed map[store.Partition]history
 	if !isFounder {
-		nonVoting = rm.nonVoting.after(rm.placement.Load(), next)
+		changed = rm.histories.after(rm.placement.Load(), next)
 	}
 	b.Put(metaKey(metaView), v.Append(nil))
-	if err := rm.nonVoting.commit(rm.ctx, rm.engine, nonVoting, b); err != nil {
+	if err := rm.histories.commit(rm.ctx, rm.engine, changed, b); err != nil {
 		return fmt.Errorf("ring view: %w", err)
 	}
 	return rm.install(next)

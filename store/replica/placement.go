@@ -15,6 +15,7 @@ import (
 // ownerSet.fastest.
 type placement struct {
 	ring   *ring.Ring
+	height ring.Height // of its view
 	self   p2p.NodeID
 	sets   []*ownerSet  // by partition
 	own    []bool       // by partition: this node is an owner
@@ -40,7 +41,7 @@ func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 	n := r.Partitions()
 	pl := &placement{
 		ring: r, self: self, sets: make([]*ownerSet, n), own: make([]bool, n), hold: make([]bool, n),
-		replicas: map[causal.Replica]bool{}, members: map[p2p.NodeID]bool{},
+		replicas: map[causal.Replica]bool{}, members: map[p2p.NodeID]bool{}, height: r.View().Height(),
 	}
 	for _, m := range r.View().Members() {
 		if m.State != ring.Gone {
@@ -90,11 +91,6 @@ func newOwnerSet(owners, coming []p2p.NodeID, self p2p.NodeID) *ownerSet {
 		owners: slices.DeleteFunc(slices.Clone(owners), isSelf),
 		peers:  slices.DeleteFunc(slices.Clone(all), isSelf),
 	}
-}
-
-// equals reports whether two sets have the same owners and future owners.
-func (set *ownerSet) equals(o *ownerSet) bool {
-	return joinIDs(set.owners) == joinIDs(o.owners) && joinIDs(set.peers) == joinIDs(o.peers)
 }
 
 // joinIDs returns a string that identifies a set of nodes, regardless of their order.

@@ -20,8 +20,6 @@ import (
 // The reads and writes of a request with store.Strong. See "Strong consistency" in DESIGN.md.
 
 const (
-	// voteTime is how long an owner that has voted for a coordinator votes for no other.
-	voteTime = time.Second
 	// voteMargin is how long before the end of its votes a coordinator stops writing. The next one's clock may be
 	// behind by that much.
 	voteMargin = 100 * time.Millisecond
@@ -34,33 +32,9 @@ const (
 )
 
 var (
-	errNotYet  = errors.New("replica: the owner still lacks a write, its vote, or this node's view")
-	errRival   = errors.New("replica: the owner has voted for another coordinator")
-	errCopying = errors.New("replica: the future owner is still copying")
+	errNotYet = errors.New("replica: the owner still lacks a write, its vote, or this node's view")
+	errRival  = errors.New("replica: the owner has voted for another coordinator")
 )
-
-// ballot is an owner's vote for the coordinator of a partition.
-type ballot struct {
-	mu    sync.Mutex
-	given p2p.NodeID
-	last  time.Duration // of the last vote, since the node started
-	rival time.Duration // of the last vote for another node; a vote from before the start is not known
-}
-
-// vote returns the time since the last vote for another node, which is positive. If that is at least voteTime, the
-// candidate has the vote.
-func (b *ballot) vote(candidate p2p.NodeID, now time.Duration) time.Duration {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	rival := b.rival
-	if b.given != candidate {
-		rival = b.last
-	}
-	if now-rival >= voteTime {
-		b.given, b.last, b.rival = candidate, now, rival
-	}
-	return max(now-rival, 1)
-}
 
 // readStrong calls read once this node has all that a majority has, and returns once a majority has all that was read.
 func (rp *readPath) readStrong(ctx context.Context, p store.Partition, read func() error) error {
@@ -74,8 +48,8 @@ func (rp *readPath) readStrong(ctx context.Context, p store.Partition, read func
 	if err != nil {
 		return err
 	}
-	mine, set := rp.partitions[p].snapshot(), rp.placement.Load().sets[p]
-	if peers, needed := set.majority(); rp.partitions[p].countCovering(peers, mine) >= needed {
+	mine := rp.partitions[p].snapshot()
+	if peers, needed := rp.placement.Load().majority(p); rp.partitions[p].countCovering(peers, mine) >= needed {
 		return nil
 	}
 	return rp.askMajority(ctx, p, func(ctx context.Context, v voter) error {
@@ -174,8 +148,11 @@ func (wp *writePath) elect(ctx context.Context, p store.Partition) (time.Time, e
 
 // votesForItself reports whether this node has its own vote, and has given none to another since a time.
 func (wp *writePath) votesForItself(p store.Partition, since time.Time) bool {
-	isOnlyOwner := len(wp.placement.Load().sets[p].owners) == 0
-	return isOnlyOwner || isUnrivalled(wp.partitions[p].ballot.vote(wp.cfg.Self, time.Since(wp.started)), since)
+	ballot := &wp.partitions[p].ballot
+	if len(wp.placement.Load().sets[p].owners) == 0 {
+		ballot.ruleOutUnknown()
+	}
+	return isUnrivalled(ballot.vote(wp.cfg.Self, time.Since(wp.started)), since)
 }
 
 func isUnrivalled(lastRival time.Duration, since time.Time) bool {
@@ -207,25 +184,21 @@ type voter struct {
 
 // checkVoter returns nil if a peer's answer counts for a majority.
 func (rp *readPath) checkVoter(ctx context.Context, v voter, a *answer) error {
-	switch p := v.partition; {
-	case !rp.sharesView(ctx, v.place, v.node, a), !a.votes(p) && v.place.ring.Owns(v.node, p):
+	switch {
+	case !rp.sharesView(ctx, v.place, v.node, a), !a.votes(v.partition):
 		return errNotYet
-	case a.ready(p):
-		return nil
-	case !a.votes(p):
-		return errCopying
+	case !a.ready(v.partition):
+		return wire.ErrNotServing
 	}
-	return wire.ErrNotServing
+	return nil
 }
 
-// majority returns the peers that a majority is made of, and how many of them it needs besides this node. Future
-// owners are among them, since other nodes may already take them for owners.
-func (set *ownerSet) majority() (peers []p2p.NodeID, needed int) {
-	spare := len(set.owners) / 2
-	if spare == 0 { // it needs every owner
-		return set.owners, len(set.owners)
+// majority returns the other owners of a partition, and how many of them a majority needs.
+func (pl *placement) majority(p store.Partition) (peers []p2p.NodeID, needed int) {
+	if needed = len(pl.ring.Owners(p)) / 2; !pl.own[p] {
+		needed++
 	}
-	return set.peers, len(set.peers) - spare
+	return pl.sets[p].owners, needed
 }
 
 // question asks one voter.
@@ -238,7 +211,7 @@ func (rp *readPath) askMajority(ctx context.Context, p store.Partition, ask ques
 	defer cancel()
 	for pause := time.Millisecond; ; pause = min(2*pause, maxMajorityPause) {
 		place := rp.placement.Load()
-		hasVote := !rp.nonVoting.has(p)
+		hasVote := !rp.lacksVote(place, p)
 		if hasVote && rp.hasMajority(ctx, place, p, ask) {
 			return nil
 		}
@@ -248,10 +221,9 @@ func (rp *readPath) askMajority(ctx context.Context, p store.Partition, ask ques
 	}
 }
 
-// hasMajority asks all peers at once, and again after errNotYet while the placement lasts. A future owner that is
-// still copying counts, since it gets no vote before it has the rest.
+// hasMajority asks all peers at once, and again after errNotYet while the placement lasts.
 func (rp *readPath) hasMajority(ctx context.Context, place *placement, p store.Partition, ask question) bool {
-	peers, needed := place.sets[p].majority()
+	peers, needed := place.majority(p)
 	ctx, cancel := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -264,7 +236,7 @@ func (rp *readPath) hasMajority(ctx context.Context, place *placement, p store.P
 			for pause := time.Millisecond; errors.Is(err, errNotYet) && rp.placement.Load() == place && sleep(ctx, pause); {
 				err, pause = ask(ctx, v), min(2*pause, maxMajorityPause)
 			}
-			agreed <- err == nil || errors.Is(err, errCopying)
+			agreed <- err == nil
 		})
 	}
 	for open := len(peers); needed > 0 && needed <= open; open-- {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/zeebo/xxh3"
+	"golang.org/x/sync/errgroup"
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
@@ -40,6 +41,8 @@ type vecsRequest struct {
 	Prepared bool `cbor:"3,keyasint,omitempty"`
 	// Vote asks for the peer's vote as the coordinator of the only partition.
 	Vote bool `cbor:"4,keyasint,omitempty"`
+	// Histories asks for vecsReply.Histories and LastVotes.
+	Histories bool `cbor:"5,keyasint,omitempty"`
 }
 
 type vecsReply struct {
@@ -54,6 +57,8 @@ type vecsReply struct {
 	// Ring is the digest of the peer's view throughout its answer, or 0 from such a build.
 	Ring      uint64            `cbor:"7,keyasint,omitempty"`
 	NonVoting []store.Partition `cbor:"8,keyasint,omitempty"`
+	Histories []history         `cbor:"9,keyasint,omitempty"`  // in the order asked, or none from such a build
+	LastVotes []lastVotes       `cbor:"10,keyasint,omitempty"` // likewise
 }
 
 // answer is a peer's state of some partitions.
@@ -61,6 +66,15 @@ type answer struct {
 	partitions []store.Partition
 	vectors    []*causal.Vector // in the order of partitions
 	reply      *vecsReply
+	received   time.Time
+}
+
+// history returns the peer's history of the ith partition.
+func (a *answer) history(i int) history {
+	if i >= len(a.reply.Histories) {
+		return history{}
+	}
+	return a.reply.Histories[i]
 }
 
 // ready reports whether the peer stores a partition and has caught up with it.
@@ -96,7 +110,7 @@ func (ae *antiEntropy) askVectors(ctx context.Context, peer p2p.NodeID, request 
 	if len(reply.Vectors) != len(ps) {
 		return nil, wire.ErrMalformed
 	}
-	out := &answer{partitions: ps, vectors: make([]*causal.Vector, len(ps)), reply: &reply}
+	out := &answer{partitions: ps, vectors: make([]*causal.Vector, len(ps)), reply: &reply, received: time.Now()}
 	for i, b := range reply.Vectors {
 		v, _, err := causal.ConsumeVector(b)
 		if err != nil {
@@ -107,6 +121,61 @@ func (ae *antiEntropy) askVectors(ctx context.Context, peer p2p.NodeID, request 
 		ae.applier.checkUsed(peer, ps[i], v)
 	}
 	return out, nil
+}
+
+// answers has the answers of some nodes to one request.
+type answers map[p2p.NodeID]*answer
+
+// writes returns the writes of the ith partition that any of the nodes has.
+func (as answers) writes(i int) *causal.Vector {
+	all := causal.NewVector()
+	for _, a := range as {
+		all.Merge(a.vectors[i])
+	}
+	return all
+}
+
+// askEach asks some nodes at once, which may include this one. It returns the answers, and an error if one is missing.
+func (rp *readPath) askEach(ctx context.Context, nodes []p2p.NodeID, request vecsRequest) (answers, error) {
+	var asking errgroup.Group
+	replies := make([]*answer, len(nodes))
+	for i, node := range nodes {
+		if node == rp.cfg.Self {
+			replies[i] = rp.ownAnswer(request)
+			continue
+		}
+		asking.Go(func() (err error) {
+			replies[i], err = rp.antiEntropy.askVectors(ctx, node, request)
+			return err
+		})
+	}
+	err, heard := asking.Wait(), answers{}
+	for i, a := range replies {
+		if a != nil {
+			heard[nodes[i]] = a
+		}
+	}
+	return heard, err
+}
+
+// ownAnswer is what a peer would get from askVectors, without the votes.
+func (rp *readPath) ownAnswer(request vecsRequest) *answer {
+	a, isFull := &answer{partitions: request.Partitions, reply: new(vecsReply)}, rp.engine.Stats().ReadOnly
+	for _, p := range request.Partitions {
+		if request.Histories {
+			a.reply.Histories = append(a.reply.Histories, rp.histories.of(p))
+		}
+		a.vectors = append(a.vectors, rp.partitions[p].snapshot())
+		switch {
+		case rp.copies.serves(p):
+			a.reply.Ready = append(a.reply.Ready, p)
+		case !rp.partitions[p].record().complete:
+			a.reply.Incomplete = append(a.reply.Incomplete, p)
+		case isFull:
+			a.reply.Full = append(a.reply.Full, p)
+		}
+	}
+	return a
 }
 
 // learn records the vector of a current or future owner.
@@ -166,11 +235,16 @@ func (ae *antiEntropy) describe(place *placement, peer p2p.NodeID, request vecsR
 			return vecsReply{}, err
 		}
 		p := ae.partitions[id]
-		if request.Vote { // before the vector, which must have all that earlier coordinators have confirmed
-			reply.LastRival = p.ballot.vote(peer, time.Since(ae.started))
-		}
-		if ae.nonVoting.has(id) { // likewise
+		// In this order: a copy with a vote has the earlier owners' last votes, and all that they have confirmed.
+		if ae.lacksVote(place, id) {
 			reply.NonVoting = append(reply.NonVoting, id)
+		}
+		if request.Histories {
+			reply.Histories = append(reply.Histories, ae.histories.of(id))
+			reply.LastVotes = append(reply.LastVotes, p.ballot.before(time.Since(ae.started)))
+		}
+		if request.Vote {
+			reply.LastRival = p.ballot.vote(peer, time.Since(ae.started))
 		}
 		wasComplete, mine := p.record().complete, p.snapshot()
 		if ae.stores(id) && !mine.Covers(theirs) {

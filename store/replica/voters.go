@@ -2,80 +2,31 @@ package replica
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/fxamacker/cbor/v2"
+	"golang.org/x/sync/errgroup"
 
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
+	"grapevine/store/ring"
 )
 
 // The ring can change without a majority of a partition's owners, which may go on confirming writes among themselves.
-// So a new copy counts for no majority until it has ruled that out. See "Strong consistency" in DESIGN.md.
+// So after a change, no copy has a vote until it has ruled that out. See "Strong consistency" in DESIGN.md.
 
-// nonVoting lists the partitions whose copy on this node has no vote yet.
-type nonVoting struct {
-	changing chan struct{}                     // full until a new list is durable, and its placement installed
-	list     atomic.Pointer[[]store.Partition] // ascending
-}
+const (
+	// The pause between two checks doubles from minVotePause to maxVotePause.
+	minVotePause, maxVotePause = 50 * time.Millisecond, time.Second
+	// maxVoteChecks limits the checks that run at once, each for up to wire.MaxVectors partitions.
+	maxVoteChecks = 4
+)
 
-func (n *nonVoting) lock() (unlock func()) {
-	n.changing <- struct{}{}
-	return func() { <-n.changing }
-}
-
-func (n *nonVoting) all() []store.Partition {
-	if list := n.list.Load(); list != nil {
-		return *list
-	}
-	return nil
-}
-
-func (n *nonVoting) has(p store.Partition) bool {
-	_, found := slices.BinarySearch(n.all(), p)
-	return found
-}
-
-func (n *nonVoting) load(snapshot store.Snapshot) error {
-	encoded, found, err := snapshot.Get(metaKey(metaNonVoting))
-	if err != nil || !found {
-		return err
-	}
-	var list []store.Partition
-	if err := decoding.Unmarshal(encoded, &list); err != nil {
-		return fmt.Errorf("copies without a vote: %w", err)
-	}
-	n.list.Store(&list)
-	return nil
-}
-
-// commit stores a new list together with a batch. The caller holds the lock.
-func (n *nonVoting) commit(ctx context.Context, engine store.Engine, list []store.Partition, b store.Batch) error {
-	b.Essential = true
-	b.Put(metaKey(metaNonVoting), must(cbor.Marshal(list)))
-	err := engine.Commit(ctx, &b)
-	if err == nil {
-		n.list.Store(&list)
-	}
-	return err
-}
-
-// after returns the list for a new placement. previous is nil on a new disk.
-func (n *nonVoting) after(previous, next *placement) (list []store.Partition) {
-	skips := previous != nil && !next.ring.View().Follows(previous.ring.View())
-	for i, holds := range next.hold {
-		p := store.Partition(i)
-		if holds && (n.has(p) || previous == nil || !previous.hold[p] || skips && !previous.sets[p].equals(next.sets[p])) {
-			list = append(list, p)
-		}
-	}
-	return list
+// lacksVote reports whether this node owns a partition, but counts for no majority yet.
+func (b *base) lacksVote(place *placement, p store.Partition) bool {
+	return place.own[p] && !b.histories.of(p).allowsVote()
 }
 
 // runVoteChecks gives each copy its vote as soon as that is safe.
@@ -84,16 +35,16 @@ func (rp *readPath) runVoteChecks() {
 	defer stop()
 	changed, stopRing := rp.ringChanged.subscribe()
 	defer stopRing()
-	for pause := minHealingPause; ; {
+	for pause := minVotePause; ; {
 		var retry <-chan time.Time
-		if rp.checkVotes() {
+		if rp.checkAllVotes() {
 			retry = time.After(pause)
 		}
 		select {
 		case <-retry:
-			pause = min(2*pause, maxHealingPause)
+			pause = min(2*pause, maxVotePause)
 		case <-changed:
-			pause = minHealingPause
+			pause = minVotePause
 		case <-caughtUp:
 		case <-rp.ctx.Done():
 			return
@@ -101,92 +52,156 @@ func (rp *readPath) runVoteChecks() {
 	}
 }
 
-// checkVotes checks the copies that have caught up, and reports whether any of them still has no vote.
-func (rp *readPath) checkVotes() (areLeft bool) {
+// checkAllVotes reports whether any partitions are left to check.
+func (rp *readPath) checkAllVotes() (areLeft bool) {
 	place := rp.placement.Load()
 	if place == nil {
 		return false
 	}
-	isBehind := func(p store.Partition) bool { return !rp.partitions[p].ready() }
-	due := slices.DeleteFunc(slices.Clone(rp.nonVoting.all()), isBehind)
-	for ps := range slices.Chunk(due, wire.MaxVectors) {
-		rest := rp.lackingVotersWrites(place, ps)
-		if len(rest) > 0 && !rp.net.mayMissConfirmed() && rp.fetchFromAllButOne(place, rest) {
-			rest = nil
-		}
-		safe := slices.DeleteFunc(slices.Clone(ps), func(p store.Partition) bool { return slices.Contains(rest, p) })
-		if len(safe) > 0 {
-			rp.grantVotes(place, safe)
-		}
+	var checking errgroup.Group
+	checking.SetLimit(maxVoteChecks)
+	for ps := range slices.Chunk(rp.votesToCheck(place), wire.MaxVectors) {
+		checking.Go(func() error { return rp.checkVotes(place, ps) })
 	}
-	return slices.ContainsFunc(due, rp.nonVoting.has)
+	if err := checking.Wait(); err != nil {
+		rp.log.Debug("could not store the votes of copies", "error", err)
+	}
+	return len(rp.votesToCheck(place)) > 0
 }
 
-// lackingVotersWrites fetches from so many owners with a vote that the others are no majority. It returns the
-// partitions for which that has failed.
-func (rp *readPath) lackingVotersWrites(place *placement, ps []store.Partition) (rest []store.Partition) {
-	var owners []p2p.NodeID
-	for _, p := range ps {
-		owners = append(owners, place.sets[p].owners...)
+// votesToCheck returns the partitions in which this node has caught up and lacks its vote, or is a past owner.
+func (rp *readPath) votesToCheck(place *placement) (ps []store.Partition) {
+	for i, owns := range place.own {
+		p := store.Partition(i)
+		if rp.lacksVote(place, p) && rp.partitions[p].ready() || !owns && rp.histories.of(p).names(rp.cfg.Self) {
+			ps = append(ps, p)
+		}
 	}
-	slices.Sort(owners)
-	answers := rp.askInView(place, slices.Compact(owners), ps)
+	return ps
+}
+
+// checkVotes ends the histories of those partitions whose past owners are out of the way.
+func (rp *readPath) checkVotes(place *placement, ps []store.Partition) error {
+	heard, changed := rp.askPastOwners(place, ps), map[store.Partition]history{}
 	for i, p := range ps {
-		voters := 0
-		for _, owner := range place.sets[p].owners {
-			if a := answers[owner]; a != nil && a.ready(p) && a.votes(p) && rp.fetchAnswered(owner, a, i) {
-				voters++
-			}
-		}
-		if 2*voters < len(place.ring.Owners(p)) {
-			rest = append(rest, p)
+		switch h := rp.histories.of(p); {
+		case place.own[p] && rp.inheritVote(place, heard, i, p):
+			changed[p] = history{Since: place.height}
+		case !place.own[p] && majorityVotes(place, heard, p):
+			h.Past = []pastOwners{place.ownersOf(p)} // for a node that returns, and knows only the earlier ones
+			changed[p] = h
 		}
 	}
-	return rest
+	defer rp.histories.lock()()
+	if len(changed) == 0 || rp.placement.Load() != place {
+		return nil
+	}
+	return rp.histories.commit(rp.ctx, rp.engine, changed, store.Batch{})
 }
 
-// fetchFromAllButOne reports whether it has fetched what all members but one have. That one is no majority.
-func (rp *readPath) fetchFromAllButOne(place *placement, ps []store.Partition) bool {
-	for range 2 { // since a hint or a moved copy can pass from a node that answers late to one that has answered
-		heard := 1
-		for node, a := range rp.askInView(place, slices.Sorted(maps.Keys(place.members)), ps) {
-			for i := range ps {
-				if !rp.fetchAnswered(node, a, i) {
-					return false
+// askPastOwners asks the owners of some partitions, the past owners that any answer names, and so on. It returns the
+// answers under the view of a placement, including this node's.
+func (rp *readPath) askPastOwners(place *placement, ps []store.Partition) answers {
+	request := vecsRequest{Partitions: ps, Histories: true}
+	heard, asked := answers{rp.cfg.Self: rp.ownAnswer(request)}, map[p2p.NodeID]bool{rp.cfg.Self: true}
+	for {
+		var next []p2p.NodeID
+		for i, p := range ps {
+			for _, node := range slices.Concat(possibleOwners(place, heard, i, p)...) {
+				if !asked[node] && rp.net.alive(node) {
+					asked[node], next = true, append(next, node)
 				}
 			}
-			heard++
 		}
-		if heard < len(place.members)-1 {
+		if len(next) == 0 {
+			return heard
+		}
+		ctx, cancel := context.WithTimeout(rp.ctx, readAttempt)
+		answered, _ := rp.askEach(ctx, next, request) // the others count as missing
+		for node, a := range answered {
+			if rp.sharesView(ctx, place, node, a) {
+				heard[node] = a
+			}
+		}
+		cancel()
+	}
+}
+
+// possibleOwners returns the sets of owners that may have confirmed writes of the ith partition of some answers since a
+// copy has last got its vote.
+func possibleOwners(place *placement, heard answers, i int, p store.Partition) [][]p2p.NodeID {
+	var since ring.Height
+	for _, a := range heard {
+		if h := a.history(i); h.Since.Compare(since) > 0 {
+			since = h.Since
+		}
+	}
+	sets := [][]p2p.NodeID{place.ownersOf(p).Nodes}
+	for _, a := range heard {
+		for _, past := range a.history(i).Past {
+			if past.Until.Compare(since) >= 0 {
+				sets = append(sets, past.Nodes)
+			}
+		}
+	}
+	slices.SortFunc(sets, slices.Compare)
+	return slices.CompactFunc(sets, slices.Equal)
+}
+
+// inheritVote fetches the writes and the last votes of the ith partition from the nodes that have answered, if they
+// stand for all its possible owners. It reports whether it has.
+func (rp *readPath) inheritVote(place *placement, heard answers, i int, p store.Partition) bool {
+	for _, owners := range possibleOwners(place, heard, i, p) {
+		if !rp.standFor(place, heard, i, owners) {
 			return false
+		}
+	}
+	ctx, cancel := context.WithTimeout(rp.ctx, syncTimeout)
+	defer cancel()
+	for _, node := range slices.Sorted(maps.Keys(heard)) {
+		a := heard[node]
+		if rp.fetchMissing(ctx, node, p, a.vectors[i]) != nil || !rp.partitions[p].missing(a.vectors[i]).Empty() {
+			return false
+		}
+		if i < len(a.reply.LastVotes) {
+			rp.partitions[p].ballot.inherit(a.reply.LastVotes[i], a.received.Sub(rp.started))
 		}
 	}
 	return true
 }
 
-// askInView returns the answers of the other nodes that have the view of a placement.
-func (rp *readPath) askInView(place *placement, nodes []p2p.NodeID, ps []store.Partition) map[p2p.NodeID]*answer {
-	var (
-		asking sync.WaitGroup
-		mu     sync.Mutex
-	)
-	answers := map[p2p.NodeID]*answer{}
-	for _, node := range nodes {
-		if node == rp.cfg.Self || !rp.net.alive(node) {
-			continue
+// standFor reports whether a set of owners has confirmed nothing that the nodes which have answered lack, and can
+// confirm nothing more in an earlier view. That needs a majority of them, or all that are not gone.
+func (rp *readPath) standFor(place *placement, heard answers, i int, owners []p2p.NodeID) bool {
+	remembering, lacksOne := 0, false
+	for _, node := range owners {
+		switch a := heard[node]; {
+		case a == nil:
+			lacksOne = lacksOne || place.members[node] || rp.net.handsOver(place.ring.Member(node))
+		case a.remembers(place, i, owners):
+			remembering++
 		}
-		asking.Go(func() {
-			ctx, cancel := context.WithTimeout(rp.ctx, readAttempt)
-			defer cancel()
-			if a, err := rp.antiEntropy.exchangeVectors(ctx, node, ps); err == nil && rp.sharesView(ctx, place, node, a) {
-				mu.Lock()
-				defer mu.Unlock()
-				answers[node] = a
-			}
-		})
 	}
-	asking.Wait()
-	return answers
+	return !lacksOne || 2*remembering > len(owners)
+}
+
+// remembers reports whether one of some owners of the ith partition has all that it has done as one of them.
+func (a *answer) remembers(place *placement, i int, owners []p2p.NodeID) bool {
+	h := a.history(i)
+	isSame := func(past pastOwners) bool { return slices.Equal(past.Nodes, owners) }
+	isOlderBuild := a.reply.Histories == nil
+	return isOlderBuild || !h.IsWiped && (isSame(place.ownersOf(a.partitions[i])) || slices.ContainsFunc(h.Past, isSame))
+}
+
+// majorityVotes reports whether most owners of a partition have their votes.
+func majorityVotes(place *placement, heard answers, p store.Partition) bool {
+	owners, voters := place.ring.Owners(p), 0
+	for _, node := range owners {
+		if a := heard[node]; a != nil && a.votes(p) {
+			voters++
+		}
+	}
+	return 2*voters > len(owners)
 }
 
 // sharesView reports whether a peer has answered under the view of a placement. If not, the two merge their views.
@@ -196,25 +211,4 @@ func (rp *readPath) sharesView(ctx context.Context, place *placement, peer p2p.N
 	}
 	_ = rp.net.membership.Exchange(ctx, peer) // the caller asks again
 	return false
-}
-
-// fetchAnswered reports whether this node has fetched a peer's writes of the ith partition in its answer.
-func (rp *readPath) fetchAnswered(peer p2p.NodeID, a *answer, i int) bool {
-	ctx, cancel := context.WithTimeout(rp.ctx, syncTimeout)
-	defer cancel()
-	p, theirs := a.partitions[i], a.vectors[i]
-	return rp.fetchMissing(ctx, peer, p, theirs) == nil && rp.partitions[p].missing(theirs).Empty()
-}
-
-// grantVotes does nothing if the placement has changed.
-func (rp *readPath) grantVotes(place *placement, ps []store.Partition) {
-	defer rp.nonVoting.lock()()
-	if rp.placement.Load() != place {
-		return
-	}
-	isGranted := func(p store.Partition) bool { return slices.Contains(ps, p) }
-	list := slices.DeleteFunc(slices.Clone(rp.nonVoting.all()), isGranted)
-	if err := rp.nonVoting.commit(rp.ctx, rp.engine, list, store.Batch{}); err != nil {
-		rp.log.Debug("could not store the votes of new copies", "error", err)
-	}
 }

@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/memdb"
 )
 
 // voting is a cluster of five with one row, which only strong requests touch.
@@ -113,17 +117,151 @@ func TestNewOwnersAreNoMajorityWhileTheOldOneMayGoOn(t *testing.T) {
 	})
 }
 
-func TestNewOwnersVoteOnceOneOfTheOldMajorityIsForgotten(t *testing.T) {
+func (v voting) forgets(by, node p2p.NodeID) {
+	v.t.Helper()
+	v.eventually("the node is forgotten", func() error { return v.on(by).Forget(node) })
+}
+
+func TestNewOwnersWaitForAMajorityOfTheOldOnesUntilItIsForgotten(t *testing.T) {
 	withVoting(t, func(v voting) {
 		v.crash(v.owners[0])
 		v.crash(v.owners[1])
 		v.replaces(v.others[0], v.owners[:2]...)
 		v.refuse(v.others[0])
-		if err := v.on(v.others[0]).Forget(v.owners[0]); err != nil {
-			v.t.Fatal(err)
-		}
+		v.forgets(v.others[0], v.owners[0])
+		v.refuse(v.others[0]) // the other may have the last copy of a confirmed write
+		v.forgets(v.others[0], v.owners[1])
 		v.reads(v.others[0], "first")
 		v.puts(v.others[1], "second")
+	})
+}
+
+func TestAWipedOwnerDoesNotStandInForItsOldDisk(t *testing.T) {
+	withVoting(t, func(v voting) {
+		wiped, down, behind := v.owners[0], v.owners[1], v.owners[2]
+		v.crash(behind)
+		v.net.Partition(v.owners[:2], v.others)
+		v.puts(wiped, "second")
+		v.crash(wiped)
+		v.crash(down)
+		v.net.Heal()
+		v.nodes[wiped].db = memdb.New()
+		v.start(behind)
+		v.start(wiped)
+		v.refuse(wiped, behind)
+		v.start(down)
+		v.reads(wiped, "second")
+	})
+}
+
+func TestOfTwoOwnersNeitherGetsAMajorityWithANodeThatJoinsItsSide(t *testing.T) {
+	t.Parallel()
+	simulate(t, 2, lan, func(c *cluster) {
+		v := voting{cluster: c, row: key(0, "row")}
+		v.puts(id(0), "first")
+		c.net.Partition([]p2p.NodeID{id(0), id(2)}, []p2p.NodeID{id(1), id(3)})
+		for _, joiner := range []p2p.NodeID{id(2), id(3)} {
+			c.start(joiner)
+			c.eventually("it has joined", func() error {
+				if !c.on(joiner).Active() {
+					return errors.New("not yet")
+				}
+				return nil
+			})
+		}
+		v.refuse(id(0), id(1), id(2), id(3))
+		c.net.Heal()
+		v.reads(id(3), "first")
+	})
+}
+
+// rowsWhere returns a row of each partition whose owners on a node satisfy a condition. There must be one.
+func (v voting) rowsWhere(on p2p.NodeID, fits func(p store.Partition, owners []p2p.NodeID) bool) (rows []store.Key) {
+	v.t.Helper()
+	for _, p := range v.on(on).Status() {
+		if fits(p.ID, p.Owners) {
+			rows = append(rows, key(int(p.First), "row"))
+		}
+	}
+	if len(rows) == 0 {
+		v.t.Fatal("no partition has such owners")
+	}
+	return rows
+}
+
+func countOf(some, all []p2p.NodeID) int {
+	return len(slices.DeleteFunc(slices.Clone(some), func(n p2p.NodeID) bool { return !slices.Contains(all, n) }))
+}
+
+func TestNewOwnersWaitForNoNodeThatNeverHadTheirPartition(t *testing.T) {
+	t.Parallel()
+	simulateBits(t, 7, 7, lan, func(c *cluster) {
+		v, before := voting{cluster: c}, c.on(id(0)).Ring()
+		down, replaced := []p2p.NodeID{id(3), id(4)}, []p2p.NodeID{id(5), id(6)}
+		for _, node := range slices.Concat(down, replaced) {
+			c.crash(node)
+		}
+		for _, node := range replaced {
+			v.forgets(id(0), node)
+		}
+		for _, v.row = range v.rowsWhere(id(0), func(p store.Partition, owners []p2p.NodeID) bool {
+			return countOf(replaced, before.Owners(p)) == 2 && countOf(down, owners) == 0
+		}) {
+			v.puts(id(0), "new")
+		}
+	})
+}
+
+func TestACancelledChangeCostsNoVote(t *testing.T) {
+	t.Parallel()
+	simulateBits(t, 6, 5, lan, func(c *cluster) {
+		v, down := voting{cluster: c}, []p2p.NodeID{id(3), id(4)}
+		for _, node := range down {
+			c.crash(node)
+		}
+		for _, copies := range []int{5, 3} { // the change waits for the nodes that are down
+			if err := c.on(id(0)).SetCopies(copies); err != nil {
+				t.Fatal(err)
+			}
+			c.eventually("all nodes know of it", c.sameRing)
+		}
+		for _, v.row = range v.rowsWhere(id(0), func(_ store.Partition, owners []p2p.NodeID) bool {
+			return countOf(down, owners) < 2
+		}) {
+			v.puts(id(0), "new")
+		}
+	})
+}
+
+func TestNoStrongWriteFailsWhileNodesJoinAndLeave(t *testing.T) {
+	t.Parallel()
+	simulate(t, 4, lan, func(c *cluster) {
+		var writers sync.WaitGroup
+		var isOver atomic.Bool
+		defer writers.Wait()
+		defer isOver.Store(true)
+		through, ctx := c.on(id(0)), voting{cluster: c}.strong
+		for _, p := range through.Status() {
+			writers.Go(func() {
+				for w := put(key(int(p.First), "row"), "value"); !isOver.Load(); {
+					if _, err := through.Write(ctx(), w); err != nil {
+						t.Errorf("partition %d: %v", p.ID, err)
+						return
+					}
+				}
+			})
+		}
+		c.start(id(4))
+		c.eventually("it has joined", func() error {
+			if !c.on(id(4)).Active() {
+				return errors.New("not yet")
+			}
+			return c.sameRing()
+		})
+		if err := c.on(id(1)).Leave(); err != nil {
+			t.Fatal(err)
+		}
+		<-c.on(id(1)).Left()
 	})
 }
 

@@ -105,33 +105,3 @@ func (v *View) Settled() *View {
 	}
 	return out
 }
-
-// Follows reports whether v differs from an earlier view only by single steps: changes that were announced or
-// completed, and members that are gone. It is false after a step that was skipped or cancelled, and for fewer copies.
-func (v *View) Follows(old *View) bool {
-	for id, m := range v.members {
-		if now, goal := m.roles(); m.State != Gone {
-			if oldNow, oldGoal := old.members[id].roles(); !isNextStep(oldNow, oldGoal, now, goal) {
-				return false
-			}
-		}
-	}
-	now, oldNow := v.cluster.Copies, old.cluster.Copies
-	return now >= oldNow && isNextStep(oldNow, cmp.Or(old.copies.next, oldNow), now, cmp.Or(v.copies.next, now))
-}
-
-// isNextStep reports whether a value has reached its earlier goal, or is still on its way there.
-func isNextStep[T comparable](oldNow, oldGoal, now, goal T) bool {
-	return now == oldGoal || now == oldNow && goal == oldGoal
-}
-
-// roles returns the role in which the member owns partitions, and the one that it will have. Either may be zero.
-func (m Member) roles() (now, goal Role) {
-	if m.State == Active || m.State == Leaving {
-		now = m.Role()
-	}
-	if m.State == Active || m.State == Joining {
-		goal = m.Target()
-	}
-	return now, goal
-}

@@ -55,6 +55,9 @@ func coming(ranked []candidate, n int, owners []p2p.NodeID) []p2p.NodeID {
 // View returns a copy of the view that the ring was computed from.
 func (r *Ring) View() *View { return r.view.Clone() }
 
+// Member returns the entry of a node, which is zero if the view has none.
+func (r *Ring) Member(node p2p.NodeID) Member { return r.view.members[node] }
+
 // Zone returns the zone of a member, "" if it is not known.
 func (r *Ring) Zone(node p2p.NodeID) string { return r.view.members[node].Zone }
 

@@ -169,6 +169,21 @@ func (v *View) Merge(o *View) (changed bool, err error) {
 // different for others.
 func (v *View) Digest() uint64 { return xxh3.Hash(v.Append(nil)) }
 
+// Height orders views: one that has merged another is at least as high.
+type Height [3]uint64
+
+// Compare returns -1, 0 or +1, like cmp.Compare.
+func (h Height) Compare(o Height) int { return slices.Compare(h[:], o[:]) }
+
+// Height returns the sums of the epochs, states and steps, which is the order in which entries supersede others.
+func (v *View) Height() Height {
+	h := Height{0, 0, uint64(v.copies.step)}
+	for _, m := range v.members {
+		h = Height{h[0] + m.Epoch + 1, h[1] + uint64(m.State), h[2] + uint64(m.Step)}
+	}
+	return h
+}
+
 // Clone returns an independent copy.
 func (v *View) Clone() *View {
 	return &View{cluster: v.cluster, copies: v.copies, members: maps.Clone(v.members)}

@@ -74,6 +74,32 @@ func TestMergingViewsIsCommutativeAssociativeAndIdempotent(t *testing.T) {
 	})
 }
 
+func TestAViewIsAtLeastAsHighAsThoseThatItHasMerged(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		a, b := drawMerged(t), drawMerged(t)
+		both := merged(t, a, b)
+		if both.Height().Compare(a.Height()) < 0 || both.Height().Compare(b.Height()) < 0 {
+			t.Fatalf("%v and %v give %v", a.Height(), b.Height(), both.Height())
+		}
+	})
+}
+
+func TestEachStepOfAMemberRaisesTheView(t *testing.T) {
+	t.Parallel()
+	joining := ring.Member{Node: "n", Weight: 100}
+	replacing := joining.Complete().Announce(ring.Role{})
+	v := ring.NewView(ring.Cluster{})
+	for _, m := range []ring.Member{
+		joining, joining.Complete(), replacing, replacing.Complete(), {Node: "n", State: ring.Gone}, {Node: "n", Epoch: 1},
+	} {
+		before := v.Height()
+		if v.Set(m); v.Height().Compare(before) <= 0 {
+			t.Errorf("%+v takes the view from %v to %v", m, before, v.Height())
+		}
+	}
+}
+
 func TestAMemberMovesForwardOnly(t *testing.T) {
 	t.Parallel()
 	v := ring.NewView(ring.Cluster{})
