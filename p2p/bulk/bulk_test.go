@@ -156,7 +156,7 @@ func TestALinkThatHasBecomeSlowIsNotFlooded(t *testing.T) {
 	inNetwork(t, 2, roundTrip(ms), func(n *network) {
 		n.copyBlocks(put, 40)
 		n.SetUplink(name(0), 2*mbit)
-		time.Sleep(10 * time.Second)
+		time.Sleep(time.Second)
 		if _, pings := n.copyBlocks(put, 4); slices.Max(pings) > 200*ms {
 			n.Errorf("other calls wait for up to %v", slices.Max(pings))
 		}

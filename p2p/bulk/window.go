@@ -18,6 +18,10 @@ const (
 	// basePeriod is how long a round trip counts for the base delay: between one and two of these.
 	basePeriod = 5 * time.Second
 
+	// The half-life of an unused window is this many base delays, within bounds.
+	halfLifeTrips            = 10
+	minHalfLife, maxHalfLife = 100 * time.Millisecond, time.Second
+
 	// Sizes of a window, in bytes.
 	minWindow     = 2 * minPart
 	initialWindow = 16 << 10
@@ -114,10 +118,12 @@ func (w *window) tryReserve(most int) (flight, bool) {
 	return flight{size, w.arrived, w.round.number, now}, true
 }
 
-// decay halves the limit for each second without use, since the link may have become slower.
+// decay halves the limit for each half-life without use, since the link may have become slower. The nearer the peer,
+// the sooner the limit grows back, and so the shorter that is.
 func (w *window) decay(idle time.Duration) {
-	if seconds := idle / time.Second; seconds > 0 && w.limit > initialWindow {
-		w.limit, w.step = max(w.limit>>seconds, initialWindow), forever
+	halfLife := min(max(halfLifeTrips*w.base.value(), minHalfLife), maxHalfLife)
+	if halvings := idle / halfLife; halvings > 0 && w.limit > initialWindow {
+		w.limit, w.step = max(w.limit>>halvings, initialWindow), forever
 	}
 }
 
