@@ -164,3 +164,32 @@ func TestAnAbandonedRemovalDoesNotEndALaterBlockOrMute(t *testing.T) {
 		})
 	}
 }
+
+func TestWhatWaitsForItsNodeToReturnIsDatedAfterThat(t *testing.T) {
+	for path, status := range map[string]int{"/v1/posts": http.StatusCreated, "/v1/notifications": http.StatusAccepted} {
+		body := map[string]string{"text": "late"}
+		if status == http.StatusAccepted {
+			body = map[string]string{"channel": "news", "message": "late"}
+		}
+		t.Run(path, func(t *testing.T) {
+			t.Parallel()
+			simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
+				ada := s.SignUp(0, "ada")
+				home := s.LeaderOf(ada)
+				s.Post(home, ada, "first")
+				s.Settle()
+				s.Net.Pause(s.Nodes[home].ID())
+				time.Sleep(3 * time.Second) // the others go on without it
+				back := time.Now().Add(1500 * time.Millisecond)
+				time.AfterFunc(time.Until(back), func() { s.Net.Resume(s.Nodes[home].ID()) })
+				var made struct {
+					CreatedAt time.Time `json:"created_at"`
+				}
+				s.Expect(status, home, ada, "POST", path, body, &made)
+				if early := back.Sub(made.CreatedAt); early > time.Millisecond {
+					s.T.Fatalf("it is dated %v before its node was back", early)
+				}
+			})
+		})
+	}
+}

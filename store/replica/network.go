@@ -33,6 +33,7 @@ type network struct {
 	newerWarning rate.Sometimes // limits warnings about peers that run a later build
 	refusals     refusals
 	outages      outages
+	contact      contact
 
 	topologyChanged atomic.Int64  // time from the start to the last change of the ring or of reachability
 	peerLost        atomic.Int64  // time from the start to when a member last became unreachable
@@ -90,6 +91,7 @@ func (nw *network) call(ctx context.Context, to p2p.NodeID, protocol string, in,
 		return err
 	}
 	reply, err := nw.paced.Call(ctx, to, protocol, request)
+	nw.contact.note(err, time.Since(nw.started))
 	if isBan(err) {
 		nw.noteBan()
 	}

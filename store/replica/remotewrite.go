@@ -83,7 +83,7 @@ func (wp *writePath) writeRemote(
 	}
 	request.Checks = encodeChecks(checks)
 	var ahead time.Duration // at least, of the coordinator's clock
-	return withLease(ctx, func(until time.Time, length time.Duration) (store.Receipt, error) {
+	return wp.withLease(ctx, w, func(until time.Time, length time.Duration) (store.Receipt, error) {
 		if length > 0 {
 			until = cmp.Or(until, time.Now().Add(length))
 			request.Until = wp.cfg.Now().Add(time.Until(until) + ahead).UnixMicro()

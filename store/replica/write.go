@@ -55,7 +55,7 @@ func (wp *writePath) write(
 	request := store.RequestOf(ctx)
 	d := wire.DemandOf(ctx, p)
 	asked := wp.replicator.goalOf(ctx)
-	if err := wp.replicator.refuseIfAlone(asked); err != nil {
+	if err := wp.awaitContact(ctx, asked); err != nil {
 		return store.Receipt{}, err
 	}
 	g := asked
@@ -76,7 +76,7 @@ func (wp *writePath) write(
 			preferLocal: !d.Coordinator && (request == nil || wp.prefersSelf(ctx, w.Mutations[0].Key.Slot)),
 			untimed:     g.durability != store.Default, // the time until there are enough copies says little about the owner
 			local: func(ctx context.Context) (store.Receipt, error) {
-				return withLease(ctx, func(until time.Time, _ time.Duration) (store.Receipt, error) {
+				return wp.withLease(ctx, w, func(until time.Time, _ time.Duration) (store.Receipt, error) {
 					return wp.writeHere(ctx, p, w, checks, size, d, g, until)
 				})
 			},
@@ -87,7 +87,7 @@ func (wp *writePath) write(
 	}
 	// A hint holder does not have the rows to validate a transaction.
 	if errors.Is(err, errNoOwnerReachable) && len(checks) == 0 && !d.Strong && wp.takesHints(p) {
-		receipt, err = withLease(ctx, func(until time.Time, _ time.Duration) (store.Receipt, error) {
+		receipt, err = wp.withLease(ctx, w, func(until time.Time, _ time.Duration) (store.Receipt, error) {
 			return wp.asHint(ctx, p, w, size, d, g, until)
 		})
 	}

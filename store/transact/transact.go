@@ -35,6 +35,7 @@ var errContended = fmt.Errorf("%w: %w", store.ErrOverloaded, store.ErrConflict)
 // the slot with tx commits: the coordinator applies it only if all those reads still have the same
 // results. Otherwise decide runs again, whatever it returned, so it must have no other effects before
 // that write. If it keeps conflicting, the error is both store.ErrConflict and store.ErrOverloaded.
+// It also runs again if the node was paused or cut off meanwhile, so an ID that it takes from the time is recent.
 //
 // For other slots, and after the commit, tx is an ordinary context. A run that does not write is not
 // validated: each of its reads was current when it was made. In a request that may write, it fails if
@@ -54,7 +55,7 @@ func run(ctx context.Context, slot store.Slot, serial bool, decide func(tx conte
 		return decide(ctx)
 	}
 	for n := 1; ; n++ {
-		t := &Transaction{slot: slot, serial: serial}
+		t := &Transaction{slot: slot, serial: serial, began: time.Now()}
 		err := decide(context.WithValue(ctx, transactionKey{}, t))
 		switch conflicted, wrote := t.end(); {
 		case wrote:
@@ -77,6 +78,7 @@ func run(ctx context.Context, slot store.Slot, serial bool, decide func(tx conte
 type Transaction struct {
 	slot   store.Slot
 	serial bool
+	began  time.Time
 
 	mu         sync.Mutex
 	checks     []Check
@@ -110,6 +112,11 @@ func (t *Transaction) Covers(slot store.Slot) bool {
 
 // Serial reports whether the transaction covers a slot and was started by RunSerial.
 func (t *Transaction) Serial(slot store.Slot) bool { return t.Covers(slot) && t.serial }
+
+// BeganBefore reports whether the transaction covers a slot, and this run of it began before a time.
+func (t *Transaction) BeganBefore(slot store.Slot, at time.Time) bool {
+	return t.Covers(slot) && t.began.Before(at)
+}
 
 // Record adds a read to the transaction, if it covers the read's slot.
 func (t *Transaction) Record(c Check) {

@@ -95,7 +95,8 @@ func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error
 	r.Sensitive, r.QuotePolicy = r.Sensitive || hasMediaAndWarning(r.Post), quotePolicy(r.Visibility, r.QuotePolicy)
 	stored, err := s.byAlias(ctx, r.Author, r.Origin.URI)
 	if social.KindOf(err) == social.NotFound && !errors.Is(err, ErrDeleted) {
-		if stored, err = s.createRemote(ctx, r); !errors.Is(err, store.ErrExists) {
+		create := func(tx context.Context) (social.Post, error) { return s.createRemote(ctx, tx, r) }
+		if stored, err = txn.Result(ctx, r.Author, create); !errors.Is(err, store.ErrExists) {
 			return stored, err
 		}
 		stored, err = s.byAlias(ctx, r.Author, r.Origin.URI)
@@ -115,7 +116,7 @@ func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error
 	return stored, s.SetParent(ctx, stored.ID, r.ReplyTo)
 }
 
-func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, error) {
+func (s *Service) createRemote(ctx, tx context.Context, r RemotePost) (social.Post, error) {
 	defer s.watermarks.Begin(watermark.Writing).End()
 	p, now := r.Post, s.now()
 	// No other account has a better claim to a URI than the one that it names.
@@ -162,7 +163,7 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 		ms = append(ms, store.Mutation{Key: schema.RemotePublic(p.ID), Op: store.Put})
 	}
 	ms = slices.Concat(ms, r.fileMutations(p.ID), r.With)
-	if _, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil { // it claims the URI
+	if _, err := s.rows.Write(tx, store.Write{Serial: true, Mutations: ms}); err != nil { // it claims the URI
 		return p, fmt.Errorf("write post %s: %w", p.ID, err)
 	}
 	if needsIndex { // if this fails, fan-out's review writes the row

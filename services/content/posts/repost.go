@@ -50,25 +50,25 @@ func (s *Service) RepostWith(
 	}
 	defer s.watermarks.Begin(watermark.Writing).End()
 	slot, _ := social.SlotOf(who.User)
-	repost := social.OrderedID(slot, s.now())
 	key, other := schema.Reposted(who.User, original.ID), schema.PrivatelyReposted(who.User, original.ID)
 	if v == social.Followers {
 		key, other = other, key
 	}
-	put := schema.PutRepost(key, repost, v == social.Unlisted)
-	put.If = store.IfAbsent
 	federates := s.federation != nil && s.federation.On(ctx)
-	ms := append(schema.NewRepost(key, repost, v == social.Unlisted, original, federates), put)
-	if v == social.Followers && !self.reposts {
-		ms = append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldRepostsPrivately, true)))
-	}
 	return txn.Run(ctx, who.User, func(tx context.Context) error {
 		rows, err := s.rows.GetMany(tx, []store.Key{other})
 		if err != nil {
 			return err
 		}
 		if !rows[0].Exists() {
-			if err := s.mark(tx, slices.Concat(ms, further)...); !errors.Is(err, store.ErrExists) {
+			repost := social.OrderedID(slot, s.now())
+			put := schema.PutRepost(key, repost, v == social.Unlisted)
+			put.If = store.IfAbsent
+			ms := append(schema.NewRepost(key, repost, v == social.Unlisted, original, federates), put)
+			if v == social.Followers && !self.reposts {
+				ms = append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldRepostsPrivately, true)))
+			}
+			if err := s.mark(tx, append(ms, further...)...); !errors.Is(err, store.ErrExists) {
 				return err
 			}
 		}

@@ -56,10 +56,9 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 		return social.Post{}, err
 	}
 	defer s.watermarks.Begin(watermark.Writing).End() // after compose, which may wait for other servers
-	p = s.dated(p, n)
 	p.KeyHash = schema.KeyHash(who.User, n.Key)
 	return txn.Result(ctx, who.User, func(tx context.Context) (social.Post, error) {
-		p, err := s.attach(tx, who, p, n.Media)
+		p, err := s.attach(tx, who, s.dated(p, n), n.Media)
 		if err == nil && check != nil {
 			err = cmp.Or(validatePoll(n.Poll, p.CreatedAt), check(ctx, p))
 		}

@@ -20,7 +20,6 @@ import (
 // moment later. If n has a Key with which who has already published, Publish returns that
 // message instead.
 func (s *Service) Publish(ctx context.Context, who social.Identity, n social.NewChannelMessage) (social.ChannelMessage, error) {
-	defer s.watermarks.Begin(watermark.Writing).End()
 	m, err := s.compose(who, n)
 	if err == nil {
 		_, err = s.accessibleChannel(ctx, who, m.Channel)
@@ -35,7 +34,10 @@ func (s *Service) Publish(ctx context.Context, who social.Identity, n social.New
 	return txn.Perform(ctx, once, func(ctx context.Context, id string) (social.ChannelMessage, error) {
 		return s.published(ctx, m.Author, id)
 	}, func(remember txn.Remember) (social.ChannelMessage, error) {
-		return m, s.publish(ctx, m, remember)
+		defer s.watermarks.Begin(watermark.Writing).End()
+		return txn.Result(ctx, m.Author, func(tx context.Context) (social.ChannelMessage, error) {
+			return s.publish(tx, m, remember)
+		})
 	})
 }
 
@@ -50,7 +52,7 @@ func (s *Service) screenName(ctx context.Context, m social.ChannelMessage) error
 	return cmp.Or(screen(words), screen(spelled))
 }
 
-// compose validates n and builds the message.
+// compose validates n and builds the message, without its id and time.
 func (s *Service) compose(who social.Identity, n social.NewChannelMessage) (social.ChannelMessage, error) {
 	none := social.ChannelMessage{}
 	if err := loggedIn(who, "publish to a channel"); err != nil {
@@ -67,25 +69,26 @@ func (s *Service) compose(who social.Identity, n social.NewChannelMessage) (soci
 	case strings.TrimSpace(n.Message) == "":
 		return none, social.InvalidField("message", "must not be empty")
 	}
-	now := s.now()
-	slot, _ := social.SlotOf(who.User)
-	return social.ChannelMessage{
-		ID: social.OrderedID(slot, now), Channel: channel, Author: who.User, Message: n.Message,
-		CreatedAt: now.UTC().Truncate(time.Millisecond),
-	}, nil
+	return social.ChannelMessage{Channel: channel, Author: who.User, Message: n.Message}, nil
 }
 
-func (s *Service) publish(ctx context.Context, m social.ChannelMessage, remember txn.Remember) error {
+// publish dates a message, and stores it.
+func (s *Service) publish(
+	tx context.Context, m social.ChannelMessage, remember txn.Remember,
+) (social.ChannelMessage, error) {
+	now := s.now()
+	slot, _ := social.SlotOf(m.Author)
+	m.ID, m.CreatedAt = social.OrderedID(slot, now), now.UTC().Truncate(time.Millisecond)
 	w := store.Write{Mutations: []store.Mutation{
 		{Key: schema.Published(m.Author, m.ID), Op: store.Put, Value: schema.EncodePublished(m)},
 	}}
 	if err := remember(&w, m.ID); err != nil {
-		return err
+		return m, err
 	}
-	if _, err := s.rows.Write(ctx, w); err != nil {
-		return fmt.Errorf("publish a message: %w", err)
+	if _, err := s.rows.Write(tx, w); err != nil {
+		return m, fmt.Errorf("publish a message: %w", err)
 	}
-	return nil
+	return m, nil
 }
 
 // published returns a message of an author, or NotFound.
