@@ -79,7 +79,7 @@ func (n *Node) keepRules() {
 
 func (n *Node) startHomes() *routing.Homes {
 	homes := routing.NewHomes(routing.HomesConfig{
-		Transport: n.deps.Transport, Members: n.deps.Members, Router: n.deps.Router, Ring: n.store.Ring, Zone: n.cfg.Zone,
+		Transport: n.store.Direct(), Members: n.deps.Members, Router: n.deps.Router, Ring: n.store.Ring, Zone: n.cfg.Zone,
 	})
 	n.parts.add("the home nodes of accounts", until(homes.Run))
 	return homes

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/p2p/simnet"
 	"grapevine/services/platform/schema"
 	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
@@ -192,4 +193,32 @@ func TestWhatWaitsForItsNodeToReturnIsDatedAfterThat(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestANodeThatIsCutOffWhileItForwardsAPostStoresNoSecondAttempt(t *testing.T) {
+	t.Parallel()
+	slow := simnet.Options{MinDelay: 20 * time.Millisecond, MaxDelay: 20 * time.Millisecond}
+	simcluster.Simulate(t, 3, slow, func(s *simcluster.Simulation) {
+		ada := s.SignUp(0, "ada")
+		home := s.LeaderOf(ada)
+		through := (home + 1) % 3
+		s.Settle()
+		s.Expect(http.StatusOK, through, ada, "GET", "/api/v1/markers", nil, nil) // so that it is not probed first
+		cut := time.Now().Add(30 * time.Millisecond)
+		time.AfterFunc(time.Until(cut), func() {
+			for i, n := range s.Nodes {
+				if i != through {
+					s.Net.Cut(s.Nodes[through].ID(), n.ID())
+				}
+			}
+		})
+		form, header := []byte("status=once"), []string{"Content-Type", "application/x-www-form-urlencoded"}
+		s.Transfer(http.StatusServiceUnavailable, through, ada, "POST", "/api/v1/statuses", form,
+			append(header, "Idempotency-Key", "k")...)
+		s.Settle()
+		listed := s.AppSees(home, ada, "/api/v1/timelines/home")
+		s.Heal()
+		s.Equal("1", len(listed))
+		s.Equal(fmt.Sprint(listed), s.AppSees(through, ada, "/api/v1/timelines/home"))
+	})
 }

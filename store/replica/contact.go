@@ -15,33 +15,47 @@ import (
 // own calls show it sooner. See "Failed links and pauses" in DESIGN.md.
 
 const (
-	// contactTime is how long after the last reply from any peer a failed call puts this node's contact in doubt.
+	// contactTime is how long the last reply from any peer counts once a call has failed.
 	contactTime = readAttempt / 2
-	// contactPause is the time between two attempts to end that doubt.
+	// contactGap is longer than the time between two rounds of anti-entropy, and shorter than lists wait for a node.
+	contactGap = 1500 * time.Millisecond
+	// contactPause is the time between two attempts to get a reply.
 	contactPause = 100 * time.Millisecond
 )
 
-// contact records whether any peer answers. Its times count from the start of the node.
+// contact is a transport that records whether any peer answers. Its times count from started.
 type contact struct {
+	p2p.Transport
+	started  time.Time
 	answered atomic.Int64 // the last call that got a reply
 	missed   atomic.Int64 // the last that did not
-	regained atomic.Int64 // the last reply that ended a doubt
+	regained atomic.Int64 // the last reply after a contactGap
 }
 
-func (c *contact) isInDoubt() bool { return c.missed.Load()-c.answered.Load() > int64(contactTime) }
-
-// note records the result of a call.
-func (c *contact) note(err error, now time.Duration) {
+// Call implements p2p.Transport.
+func (c *contact) Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte) ([]byte, error) {
+	reply, err := c.Transport.Call(ctx, to, protocol, request)
+	now := int64(time.Since(c.started))
 	switch _, isRefusal := errors.AsType[*p2p.RemoteError](err); {
 	case err == nil || isRefusal:
-		if c.isInDoubt() {
-			c.regained.Store(int64(now))
+		if c.isSilentFor(contactGap) {
+			c.regained.Store(now)
 		}
-		c.answered.Store(int64(now))
-	case errors.Is(err, p2p.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded):
-		c.missed.Store(int64(now))
+		c.answered.Store(now)
+	case !errors.Is(err, context.Canceled):
+		c.missed.Store(now)
 	}
+	return reply, err
 }
+
+// isSilentFor reports whether the last call has failed, and the last reply is older than d.
+func (c *contact) isSilentFor(d time.Duration) bool {
+	answered := c.answered.Load()
+	return c.missed.Load() > answered && time.Since(c.started)-time.Duration(answered) > d
+}
+
+// Direct returns the transport for other calls that precede a write. Their failures show that this node may be cut off.
+func (nw *network) Direct() p2p.Transport { return nw.contact }
 
 // awaitContact holds a write back while this node may be alone, for as long as it would wait for its second copy.
 func (wp *writePath) awaitContact(ctx context.Context, g goal) error {
@@ -50,7 +64,7 @@ func (wp *writePath) awaitContact(ctx context.Context, g goal) error {
 			return err
 		}
 		switch {
-		case !wp.net.contact.isInDoubt() || wp.replicator.minCopies(g) < 2 || wp.reachesAnother(ctx):
+		case !wp.net.contact.isSilentFor(contactTime) || wp.replicator.minCopies(g) < 2 || wp.reachesAnother(ctx):
 			return nil
 		case time.Since(began) >= secondCopyWait || !sleep(ctx, contactPause):
 			return store.ErrAlone
@@ -66,17 +80,17 @@ func (wp *writePath) reachesAnother(ctx context.Context) bool {
 	for member := range wp.placement.Load().members {
 		if member != wp.cfg.Self && wp.net.alive(member) {
 			calls.Go(func() {
-				if _, _ = wp.antiEntropy.exchangeVectors(ctx, member, nil); !wp.net.contact.isInDoubt() {
+				if _, _ = wp.antiEntropy.exchangeVectors(ctx, member, nil); !wp.net.contact.isSilentFor(contactTime) {
 					cancel()
 				}
 			})
 		}
 	}
 	calls.Wait()
-	return !wp.net.contact.isInDoubt()
+	return !wp.net.contact.isSilentFor(contactTime)
 }
 
-// inContactSince returns when this node was last paused, or in doubt whether it reaches any peer.
+// inContactSince returns when this node was last paused, or may have been cut off.
 func (wp *writePath) inContactSince() time.Time {
 	wp.copies.checkPause()
 	resumed := time.Duration(wp.copies.heartbeat.resumed.Load()) - resumeTime

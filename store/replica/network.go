@@ -26,6 +26,7 @@ type network struct {
 	kicks      kickQueue
 	membership membershipState // set by Open
 
+	contact      *contact         // below links
 	links        *relay.Transport // all requests and messages go through it
 	paced        *bulk.Transport  // on top of links, so that pages for catching up are paced through a relay too
 	rerouted     signal           // the route to a peer has changed
@@ -33,7 +34,6 @@ type network struct {
 	newerWarning rate.Sometimes // limits warnings about peers that run a later build
 	refusals     refusals
 	outages      outages
-	contact      contact
 
 	topologyChanged atomic.Int64  // time from the start to the last change of the ring or of reachability
 	peerLost        atomic.Int64  // time from the start to when a member last became unreachable
@@ -58,8 +58,9 @@ func newNetwork(b *base, copies *localCopies, kicks kickQueue) *network {
 
 // openLinks starts the transport that relays around failed links.
 func (nw *network) openLinks() {
+	nw.contact = &contact{Transport: nw.cfg.Transport, started: nw.started}
 	nw.links = relay.New(relay.Config{
-		Transport: nw.cfg.Transport, Members: nw.cfg.Members, Log: nw.log,
+		Transport: nw.contact, Members: nw.cfg.Members, Log: nw.log,
 		Wanted: nw.needsRoute, Changed: nw.rerouted.raise,
 	})
 	nw.paced = bulk.Wrap(nw.links, protoFetch, protoSnapshot)
@@ -91,7 +92,6 @@ func (nw *network) call(ctx context.Context, to p2p.NodeID, protocol string, in,
 		return err
 	}
 	reply, err := nw.paced.Call(ctx, to, protocol, request)
-	nw.contact.note(err, time.Since(nw.started))
 	if isBan(err) {
 		nw.noteBan()
 	}
