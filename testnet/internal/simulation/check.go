@@ -76,7 +76,7 @@ func (w *world) check(Action) {
 		return
 	}
 	w.ledger.secure(disks)
-	w.shrunkTo, w.harmed = 0, nil
+	w.shrunkTo, w.forgotten, w.harmed = 0, nil, nil
 	w.faults.atCheck = w.faults.weight.Load()
 	w.noteWhole()
 	w.crowd.Journal.Add(people.Entry{Action: people.Settled, Copies: disks})

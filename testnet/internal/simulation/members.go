@@ -71,7 +71,10 @@ func (w *world) forget(a Action) {
 		return
 	}
 	w.forgetSeenBirths(p)
-	w.objects.loosen()
+	if w.shrunkTo == 1 || cmp.Or(w.forgotten, p) != p {
+		w.objects.loosen()
+	}
+	w.forgotten = p
 	if err := n.Store().Forget(p.id); err != nil {
 		w.trace.event("  %s is not forgotten: %v", p.id, err)
 	}

@@ -43,7 +43,7 @@ type objectHistory struct {
 	// unseen has the files of the puts that a deletion may not have seen: those of unknown outcome, and all of a loose
 	// history. They may stay until the sweep of the next day.
 	unseen []string
-	// isLoose means that a disk was lost or a node forgotten, so that two majorities may have nothing in common.
+	// isLoose means that a disk was lost or a majority forgotten, so that two majorities may have nothing in common.
 	isLoose bool
 }
 

@@ -89,6 +89,7 @@ func ringChanges() map[string]simulation.Schedule {
 		"an object survives the loss of its partition":                 recorded(151587),
 		"a job survives the disks that had its queue":                  recorded(160512),
 		"a forgotten node returns with the only copy of an object":     recorded(820257),
+		"a node joins on each side of a split of two":                  recorded(850576),
 	}
 }
 

@@ -74,6 +74,7 @@ type world struct {
 	watchers   sync.WaitGroup // of nodes that leave, and of streams
 
 	departures chan *peer // that have left
+	forgotten  *peer      // the last since the last check
 	// shrunkTo is the fewest owners that a departure has left since the last check, less the disks lost since.
 	// It is 0 if every departure left enough for all copies.
 	shrunkTo   int
