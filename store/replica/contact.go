@@ -17,7 +17,7 @@ import (
 const (
 	// contactTime is how long the last reply from any peer counts once a call has failed.
 	contactTime = readAttempt / 2
-	// contactGap is longer than the time between two rounds of anti-entropy, and shorter than lists wait for a node.
+	// contactGap is longer than the time between two rounds of anti-entropy, and shorter than watermarks wait for a node.
 	contactGap = 1500 * time.Millisecond
 	// contactPause is the time between two attempts to get a reply.
 	contactPause = 100 * time.Millisecond
@@ -27,9 +27,10 @@ const (
 type contact struct {
 	p2p.Transport
 	started  time.Time
-	answered atomic.Int64 // the last call that got a reply
-	missed   atomic.Int64 // the last that did not
-	regained atomic.Int64 // the last reply after a contactGap
+	probing  chan struct{} // full while a write calls the members
+	answered atomic.Int64  // the last call that got a reply
+	missed   atomic.Int64  // the last that did not
+	regained atomic.Int64  // the last reply after a contactGap
 }
 
 // Call implements p2p.Transport.
@@ -59,35 +60,49 @@ func (nw *network) Direct() p2p.Transport { return nw.contact }
 
 // awaitContact holds a write back while this node may be alone, for as long as it would wait for its second copy.
 func (wp *writePath) awaitContact(ctx context.Context, g goal) error {
-	for began := time.Now(); ; {
-		if err := wp.replicator.refuseIfAlone(g); err != nil {
-			return err
-		}
-		switch {
-		case !wp.net.contact.isSilentFor(contactTime) || wp.replicator.minCopies(g) < 2 || wp.reachesAnother(ctx):
-			return nil
-		case time.Since(began) >= secondCopyWait || !sleep(ctx, contactPause):
-			return store.ErrAlone
-		}
+	contact := wp.net.contact
+	if wp.replicator.minCopies(g) < 2 || !contact.isSilentFor(contactTime) {
+		return wp.replicator.refuseIfAlone(g)
 	}
+	ctx, cancel := context.WithTimeout(ctx, secondCopyWait)
+	defer cancel()
+	select {
+	case contact.probing <- struct{}{}:
+		wp.probe(ctx)
+		<-contact.probing
+	case <-ctx.Done():
+	}
+	if contact.isSilentFor(contactTime) {
+		return store.ErrAlone
+	}
+	return wp.replicator.refuseIfAlone(g)
 }
 
-// reachesAnother calls all members that are believed alive, until the first has answered.
-func (wp *writePath) reachesAnother(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, readAttempt)
-	defer cancel()
+// probe calls the members that are believed alive, until any peer has replied or none is left.
+func (wp *writePath) probe(ctx context.Context) {
+	isOpen := func() bool { return wp.net.contact.isSilentFor(contactTime) && !wp.replicator.isAlone() }
+	ctx, cancel := context.WithCancel(ctx)
 	var calls sync.WaitGroup
+	defer calls.Wait()
+	defer cancel()
 	for member := range wp.placement.Load().members {
-		if member != wp.cfg.Self && wp.net.alive(member) {
-			calls.Go(func() {
-				if _, _ = wp.antiEntropy.exchangeVectors(ctx, member, nil); !wp.net.contact.isSilentFor(contactTime) {
-					cancel()
-				}
-			})
+		if member == wp.cfg.Self {
+			continue
 		}
+		calls.Go(func() {
+			for isOpen() && ctx.Err() == nil {
+				if wp.net.alive(member) {
+					_, _ = wp.antiEntropy.exchangeVectors(ctx, member, nil) // the transport records the result
+				}
+				if isOpen() {
+					sleep(ctx, contactPause)
+				}
+			}
+			cancel()
+		})
 	}
-	calls.Wait()
-	return !wp.net.contact.isSilentFor(contactTime)
+	for isOpen() && sleep(ctx, contactPause) {
+	}
 }
 
 // inContactSince returns when this node was last paused, or may have been cut off.

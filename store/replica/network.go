@@ -58,7 +58,7 @@ func newNetwork(b *base, copies *localCopies, kicks kickQueue) *network {
 
 // openLinks starts the transport that relays around failed links.
 func (nw *network) openLinks() {
-	nw.contact = &contact{Transport: nw.cfg.Transport, started: nw.started}
+	nw.contact = &contact{Transport: nw.cfg.Transport, started: nw.started, probing: make(chan struct{}, 1)}
 	nw.links = relay.New(relay.Config{
 		Transport: nw.contact, Members: nw.cfg.Members, Log: nw.log,
 		Wanted: nw.needsRoute, Changed: nw.rerouted.raise,

@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -41,15 +42,26 @@ func (rp *readPath) readStrong(ctx context.Context, p store.Partition, read func
 	if !rp.copies.serves(p) {
 		return wire.ErrNotServing
 	}
-	err := rp.askMajority(ctx, p, rp.fetchAll)
+	var mu sync.Mutex
+	heard := map[voter]*causal.Vector{}
+	err := rp.askMajority(ctx, p, func(ctx context.Context, v voter) error {
+		theirs, err := rp.fetchAll(ctx, v)
+		if err == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			heard[v] = theirs
+		}
+		return err
+	})
 	if err == nil {
 		err = read()
 	}
 	if err != nil {
 		return err
 	}
-	mine := rp.partitions[p].snapshot()
-	if peers, needed := rp.placement.Load().majority(p); rp.partitions[p].countCovering(peers, mine) >= needed {
+	mine, place := rp.partitions[p].snapshot(), rp.placement.Load()
+	maps.DeleteFunc(heard, func(v voter, theirs *causal.Vector) bool { return v.place != place || !theirs.Covers(mine) })
+	if _, needed := place.majority(p); len(heard) >= needed {
 		return nil
 	}
 	return rp.askMajority(ctx, p, func(ctx context.Context, v voter) error {
@@ -107,7 +119,10 @@ func (wp *writePath) withoutNeedlessTimes(
 	var group errgroup.Group
 	place := wp.placement.Load()
 	for _, peer := range place.sets[p].peers {
-		group.Go(func() error { return wp.reads.fetchAll(ctx, voter{peer, p, place}) })
+		group.Go(func() error {
+			_, err := wp.reads.fetchAll(ctx, voter{peer, p, place})
+			return err
+		})
 	}
 	if group.Wait() != nil {
 		return ms
@@ -126,9 +141,12 @@ func (wp *writePath) elect(ctx context.Context, p store.Partition) (time.Time, e
 	}
 	for began := time.Now(); ; {
 		asked, isRefused := time.Now(), new(atomic.Bool)
-		if !wp.votesForItself(p, asked) {
-			isRefused.Store(true)
-		} else if wp.reads.askMajority(ctx, p, func(ctx context.Context, v voter) error {
+		hasOwnVote := func() bool {
+			hasVote := wp.votesForItself(p, asked)
+			isRefused.CompareAndSwap(false, !hasVote)
+			return hasVote
+		}
+		ask := func(ctx context.Context, v voter) error {
 			theirs, err := wp.askVote(ctx, v, asked)
 			if errors.Is(err, errRival) {
 				isRefused.Store(true)
@@ -137,7 +155,8 @@ func (wp *writePath) elect(ctx context.Context, p store.Partition) (time.Time, e
 				return err
 			}
 			return wp.reads.fetchMissing(ctx, v.node, p, theirs)
-		}) == nil {
+		}
+		if hasOwnVote() && wp.reads.askMajority(ctx, p, ask) == nil && hasOwnVote() { // a new copy inherits votes meanwhile
 			return asked, nil
 		}
 		if !isRefused.Load() || time.Since(began) > majorityWait || !sleep(ctx, maxMajorityPause) {
@@ -264,13 +283,13 @@ func (rp *readPath) vectorOf(ctx context.Context, v voter) (*causal.Vector, erro
 	}
 }
 
-// fetchAll fetches what a peer has now.
-func (rp *readPath) fetchAll(ctx context.Context, v voter) error {
+// fetchAll fetches what a peer has now, and returns its vector.
+func (rp *readPath) fetchAll(ctx context.Context, v voter) (*causal.Vector, error) {
 	theirs, err := rp.vectorOf(ctx, v)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return rp.fetchMissing(ctx, v.node, v.partition, theirs)
+	return theirs, rp.fetchMissing(ctx, v.node, v.partition, theirs)
 }
 
 func (rp *readPath) fetchMissing(ctx context.Context, peer p2p.NodeID, p store.Partition, theirs *causal.Vector) error {
@@ -278,16 +297,4 @@ func (rp *readPath) fetchMissing(ctx context.Context, peer p2p.NodeID, p store.P
 		return nil
 	}
 	return rp.antiEntropy.catchUpWith(ctx, peer, p, theirs)
-}
-
-// countCovering returns how many of the peers are known to have all writes in a vector.
-func (p *partition) countCovering(peers []p2p.NodeID, v *causal.Vector) (n int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, peer := range peers {
-		if theirs := p.theirs[peer]; theirs != nil && theirs.Covers(v) {
-			n++
-		}
-	}
-	return n
 }

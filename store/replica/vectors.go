@@ -158,10 +158,14 @@ func (rp *readPath) askEach(ctx context.Context, nodes []p2p.NodeID, request vec
 	return heard, err
 }
 
-// ownAnswer is what a peer would get from askVectors, without the votes.
+// ownAnswer is what a peer would get from askVectors, without the last votes.
 func (rp *readPath) ownAnswer(request vecsRequest) *answer {
 	a, isFull := &answer{partitions: request.Partitions, reply: new(vecsReply)}, rp.engine.Stats().ReadOnly
+	place := rp.placement.Load()
 	for _, p := range request.Partitions {
+		if rp.lacksVote(place, p) {
+			a.reply.NonVoting = append(a.reply.NonVoting, p)
+		}
 		if request.Histories {
 			a.reply.Histories = append(a.reply.Histories, rp.histories.of(p))
 		}

@@ -69,11 +69,11 @@ func (rp *readPath) checkAllVotes() (areLeft bool) {
 	return len(rp.votesToCheck(place)) > 0
 }
 
-// votesToCheck returns the partitions in which this node has caught up and lacks its vote, or is a past owner.
+// votesToCheck returns the partitions in which this node has caught up and lacks its vote, or may be a past owner.
 func (rp *readPath) votesToCheck(place *placement) (ps []store.Partition) {
 	for i, owns := range place.own {
-		p := store.Partition(i)
-		if rp.lacksVote(place, p) && rp.partitions[p].ready() || !owns && rp.histories.of(p).names(rp.cfg.Self) {
+		p, h := store.Partition(i), rp.histories.of(store.Partition(i))
+		if owns && !h.allowsVote() && rp.partitions[p].ready() || !owns && (h.IsWiped || h.names(rp.cfg.Self)) {
 			ps = append(ps, p)
 		}
 	}
@@ -84,12 +84,11 @@ func (rp *readPath) votesToCheck(place *placement) (ps []store.Partition) {
 func (rp *readPath) checkVotes(place *placement, ps []store.Partition) error {
 	heard, changed := rp.askPastOwners(place, ps), map[store.Partition]history{}
 	for i, p := range ps {
-		switch h := rp.histories.of(p); {
+		switch {
 		case place.own[p] && rp.inheritVote(place, heard, i, p):
 			changed[p] = history{Since: place.height}
 		case !place.own[p] && majorityVotes(place, heard, p):
-			h.Past = []pastOwners{place.ownersOf(p)} // for a node that returns, and knows only the earlier ones
-			changed[p] = h
+			changed[p] = history{Since: rp.histories.of(p).Since, Past: []pastOwners{place.ownersOf(p)}}
 		}
 	}
 	defer rp.histories.lock()()
@@ -128,7 +127,7 @@ func (rp *readPath) askPastOwners(place *placement, ps []store.Partition) answer
 }
 
 // possibleOwners returns the sets of owners that may have confirmed writes of the ith partition of some answers since a
-// copy has last got its vote.
+// copy has last got its vote. If most of one set have lost their histories, any member may have succeeded them.
 func possibleOwners(place *placement, heard answers, i int, p store.Partition) [][]p2p.NodeID {
 	var since ring.Height
 	for _, a := range heard {
@@ -144,6 +143,13 @@ func possibleOwners(place *placement, heard answers, i int, p store.Partition) [
 			}
 		}
 	}
+	isLost := func(node p2p.NodeID) bool {
+		a := heard[node]
+		return a == nil && !place.members[node] || a != nil && a.history(i).IsWiped
+	}
+	if slices.ContainsFunc(sets, func(owners []p2p.NodeID) bool { return most(owners, isLost) }) {
+		sets = append(sets, slices.Sorted(maps.Keys(place.members)))
+	}
 	slices.SortFunc(sets, slices.Compare)
 	return slices.CompactFunc(sets, slices.Equal)
 }
@@ -151,10 +157,9 @@ func possibleOwners(place *placement, heard answers, i int, p store.Partition) [
 // inheritVote fetches the writes and the last votes of the ith partition from the nodes that have answered, if they
 // stand for all its possible owners. It reports whether it has.
 func (rp *readPath) inheritVote(place *placement, heard answers, i int, p store.Partition) bool {
-	for _, owners := range possibleOwners(place, heard, i, p) {
-		if !rp.standFor(place, heard, i, owners) {
-			return false
-		}
+	mayGoOn := func(owners []p2p.NodeID) bool { return !rp.standFor(place, heard, i, owners) }
+	if !majorityVotes(place, heard, p) && slices.ContainsFunc(possibleOwners(place, heard, i, p), mayGoOn) {
+		return false
 	}
 	ctx, cancel := context.WithTimeout(rp.ctx, syncTimeout)
 	defer cancel()
@@ -173,16 +178,11 @@ func (rp *readPath) inheritVote(place *placement, heard answers, i int, p store.
 // standFor reports whether a set of owners has confirmed nothing that the nodes which have answered lack, and can
 // confirm nothing more in an earlier view. That needs a majority of them, or all that are not gone.
 func (rp *readPath) standFor(place *placement, heard answers, i int, owners []p2p.NodeID) bool {
-	remembering, lacksOne := 0, false
-	for _, node := range owners {
-		switch a := heard[node]; {
-		case a == nil:
-			lacksOne = lacksOne || place.members[node] || rp.net.handsOver(place.ring.Member(node))
-		case a.remembers(place, i, owners):
-			remembering++
-		}
+	remembers := func(node p2p.NodeID) bool { return heard[node] != nil && heard[node].remembers(place, i, owners) }
+	isMissing := func(node p2p.NodeID) bool {
+		return heard[node] == nil && (place.members[node] || rp.net.handsOver(place.ring.Member(node)))
 	}
-	return !lacksOne || 2*remembering > len(owners)
+	return most(owners, remembers) || !slices.ContainsFunc(owners, isMissing)
 }
 
 // remembers reports whether one of some owners of the ith partition has all that it has done as one of them.
@@ -195,13 +195,17 @@ func (a *answer) remembers(place *placement, i int, owners []p2p.NodeID) bool {
 
 // majorityVotes reports whether most owners of a partition have their votes.
 func majorityVotes(place *placement, heard answers, p store.Partition) bool {
-	owners, voters := place.ring.Owners(p), 0
-	for _, node := range owners {
-		if a := heard[node]; a != nil && a.votes(p) {
-			voters++
-		}
+	votes := func(node p2p.NodeID) bool { return heard[node] != nil && heard[node].votes(p) }
+	return most(place.ring.Owners(p), votes)
+}
+
+// most reports whether more than half of some nodes satisfy a condition.
+func most(nodes []p2p.NodeID, satisfies func(p2p.NodeID) bool) bool {
+	n := 0
+	for _, node := range nodes {
+		n += one(satisfies(node))
 	}
-	return 2*voters > len(owners)
+	return 2*n > len(nodes)
 }
 
 // sharesView reports whether a peer has answered under the view of a placement. If not, the two merge their views.

@@ -117,6 +117,17 @@ func TestNewOwnersAreNoMajorityWhileTheOldOneMayGoOn(t *testing.T) {
 	})
 }
 
+func (v voting) joins(node p2p.NodeID) {
+	v.t.Helper()
+	v.start(node)
+	v.eventually("it has joined", func() error {
+		if !v.on(node).Active() {
+			return errors.New("not yet")
+		}
+		return nil
+	})
+}
+
 func (v voting) forgets(by, node p2p.NodeID) {
 	v.t.Helper()
 	v.eventually("the node is forgotten", func() error { return v.on(by).Forget(node) })
@@ -161,13 +172,7 @@ func TestOfTwoOwnersNeitherGetsAMajorityWithANodeThatJoinsItsSide(t *testing.T) 
 		v.puts(id(0), "first")
 		c.net.Partition([]p2p.NodeID{id(0), id(2)}, []p2p.NodeID{id(1), id(3)})
 		for _, joiner := range []p2p.NodeID{id(2), id(3)} {
-			c.start(joiner)
-			c.eventually("it has joined", func() error {
-				if !c.on(joiner).Active() {
-					return errors.New("not yet")
-				}
-				return nil
-			})
+			v.joins(joiner)
 		}
 		v.refuse(id(0), id(1), id(2), id(3))
 		c.net.Heal()
@@ -193,22 +198,56 @@ func countOf(some, all []p2p.NodeID) int {
 	return len(slices.DeleteFunc(slices.Clone(some), func(n p2p.NodeID) bool { return !slices.Contains(all, n) }))
 }
 
-func TestNewOwnersWaitForNoNodeThatNeverHadTheirPartition(t *testing.T) {
+func TestAnyMemberMayHaveSucceededAMajorityThatIsGone(t *testing.T) {
 	t.Parallel()
-	simulateBits(t, 7, 7, lan, func(c *cluster) {
+	simulateBits(t, 6, 6, lan, func(c *cluster) {
 		v, before := voting{cluster: c}, c.on(id(0)).Ring()
-		down, replaced := []p2p.NodeID{id(3), id(4)}, []p2p.NodeID{id(5), id(6)}
-		for _, node := range slices.Concat(down, replaced) {
+		down, gone := id(3), []p2p.NodeID{id(4), id(5)}
+		for _, node := range append(gone, down) {
 			c.crash(node)
 		}
-		for _, node := range replaced {
+		for _, node := range gone {
 			v.forgets(id(0), node)
 		}
-		for _, v.row = range v.rowsWhere(id(0), func(p store.Partition, owners []p2p.NodeID) bool {
-			return countOf(replaced, before.Owners(p)) == 2 && countOf(down, owners) == 0
-		}) {
+		thatLost := func(n int) []store.Key {
+			return v.rowsWhere(id(0), func(p store.Partition, owners []p2p.NodeID) bool {
+				had := before.Owners(p)
+				return countOf(gone, had) == n && !slices.Contains(slices.Concat(had, owners), down)
+			})
+		}
+		for _, v.row = range thatLost(1) {
 			v.puts(id(0), "new")
 		}
+		v.row = thatLost(2)[0]
+		v.refuse(id(0))
+		c.start(down)
+		v.puts(id(0), "new")
+	})
+}
+
+func TestAnOwnerThatHasMissedAChangeGetsItsVoteFromTheOthers(t *testing.T) {
+	t.Parallel()
+	simulateBits(t, 5, 3, lan, func(c *cluster) {
+		v, stays, away, displaced, joiner := voting{cluster: c}, id(0), id(1), id(2), id(3)
+		c.crash(away)
+		v.joins(joiner)
+		v.row = v.rowsWhere(joiner, func(_ store.Partition, owners []p2p.NodeID) bool {
+			return !slices.Contains(owners, displaced)
+		})[0]
+		v.puts(joiner, "first")
+		time.Sleep(5 * time.Second)
+		c.crash(displaced)
+		c.net.Partition([]p2p.NodeID{away}, []p2p.NodeID{stays, joiner})
+		c.takesOne.Store(true)
+		for range 2 { // its old view becomes higher than that of the others
+			c.start(away)
+			c.write(c.t.Context(), away, put(key(int(v.row.Slot), "other"), ""))
+			time.Sleep(time.Second)
+			c.crash(away)
+		}
+		c.net.Heal()
+		c.start(away)
+		v.reads(away, "first")
 	})
 }
 
@@ -251,13 +290,8 @@ func TestNoStrongWriteFailsWhileNodesJoinAndLeave(t *testing.T) {
 				}
 			})
 		}
-		c.start(id(4))
-		c.eventually("it has joined", func() error {
-			if !c.on(id(4)).Active() {
-				return errors.New("not yet")
-			}
-			return c.sameRing()
-		})
+		voting{cluster: c}.joins(id(4))
+		c.eventually("all nodes know of it", c.sameRing)
 		if err := c.on(id(1)).Leave(); err != nil {
 			t.Fatal(err)
 		}
