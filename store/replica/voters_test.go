@@ -239,14 +239,19 @@ func TestAnOwnerThatHasMissedAChangeGetsItsVoteFromTheOthers(t *testing.T) {
 		c.crash(displaced)
 		c.net.Partition([]p2p.NodeID{away}, []p2p.NodeID{stays, joiner})
 		c.takesOne.Store(true)
-		for range 2 { // its old view becomes higher than that of the others
+		for range 5 { // its old view becomes higher than that of the others
 			c.start(away)
-			c.write(c.t.Context(), away, put(key(int(v.row.Slot), "other"), ""))
+			c.eventually("a new incarnation", func() error {
+				_, err := c.on(away).Write(c.t.Context(), put(key(int(v.row.Slot), "other"), ""))
+				return err
+			})
 			time.Sleep(time.Second)
 			c.crash(away)
 		}
 		c.net.Heal()
 		c.start(away)
+		time.Sleep(5 * time.Second)
+		c.crash(joiner)
 		v.reads(away, "first")
 	})
 }
