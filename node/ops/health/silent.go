@@ -116,7 +116,8 @@ func (s Reports) consequences(silent []View) []string {
 		if s.ownsAny(silent) {
 			out = append(out, "Mastodon apps get 503 for lists with new posts, since those nodes may be accepting others")
 		}
-		out = append(out, "S3 and federated sign-ups get 503 for the partitions that two of those nodes have had")
+		out = append(out, "S3 and federated sign-ups get 503 for the partitions that two of those nodes have had, "+
+			"until one returns or both are forgotten")
 	}
 	return slices.Concat(out, s.missingCopies(silent), s.placeInRing(silent))
 }
