@@ -52,7 +52,8 @@ func (n *Node) newGateway(a accountParts) (*gateway.Gateway, error) {
 		MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
 		Cluster: &gateway.Cluster{
 			Transport: n.deps.Transport, Homes: a.homes, Draining: n.draining.Load, CacheFull: n.store.CacheFull,
-			Now: n.deps.Now, AwaitResumed: n.store.AwaitResumed, PublicAddresses: hasPublicAddresses,
+			MayBeSplit: n.store.Watermarks().MayBeSplit,
+			Now:        n.deps.Now, AwaitResumed: n.store.AwaitResumed, PublicAddresses: hasPublicAddresses,
 			AccountOf: func(token string) string { return a.users.AccountOf(a.foreign.KnownToken(token)) },
 			CatchUp: func(ctx context.Context, account string) error {
 				return n.store.CatchUpAfterFailover(ctx, schema.User(account).Slot)

@@ -56,6 +56,8 @@ type Cluster struct {
 	CatchUp func(ctx context.Context, account string) error
 	// Draining reports whether the node is about to stop, and so accepts no forwarded requests.
 	Draining func() bool
+	// MayBeSplit reports whether the node may lack what the other side of a split has confirmed.
+	MayBeSplit func() bool
 	// CacheFull reports whether the node has more rows to cache than memory.
 	CacheFull func() bool
 	// Now returns the time that the nodes agree on.
@@ -82,6 +84,8 @@ type forwardedRequest struct {
 	// A write has a lease, which ends at Until, in Unix microseconds. Attempt identifies it.
 	Attempt []byte `cbor:"11,keyasint,omitempty"`
 	Until   int64  `cbor:"12,keyasint,omitempty"`
+	// NoSplit means that the sender knows of no split.
+	NoSplit bool `cbor:"13,keyasint,omitempty"`
 }
 
 // forwardedReply is the reply to a forwardedRequest.
@@ -219,6 +223,7 @@ func (x *Exchange) asForwarded(unsettled bool, attempt []byte) []byte {
 	message, _ := cbor.Marshal(forwardedRequest{ // the type of every field can be encoded
 		Method: r.Method, Target: r.URL.RequestURI(), Host: r.Host, Header: r.Header, Body: x.body, TLS: r.TLS != nil,
 		Origin: x.Origin(), Client: x.ClientAddress(), ID: x.ID(), Unsettled: unsettled, Attempt: attempt, Until: until,
+		NoSplit: !x.gateway.forwarder.MayBeSplit(),
 	})
 	return message
 }
@@ -293,6 +298,9 @@ func (f *forwarder) receive(ctx context.Context, h http.Handler, from p2p.NodeID
 	in := &a.request
 	if err := f.decoder.Unmarshal(message, in); err != nil {
 		return nil, declined("the request is malformed")
+	}
+	if in.NoSplit && f.MayBeSplit() {
+		return nil, declined("the node was cut off, and has not caught up yet")
 	}
 	target, err := url.ParseRequestURI(in.Target)
 	if err != nil || in.Header == nil {

@@ -53,6 +53,7 @@ type member struct {
 	id       p2p.NodeID
 	handler  http.Handler
 	draining atomic.Bool
+	split    atomic.Bool
 	stop     func()
 }
 
@@ -98,8 +99,9 @@ func (c *cluster) start(id p2p.NodeID) {
 	m.Gateway = newGateway(c.t, Config{MaxInFlight: 1, Cluster: &Cluster{
 		Now: time.Now, AwaitResumed: func(context.Context) {},
 		Transport: net.Transport(), Homes: homes, AccountOf: accountOf, Draining: m.draining.Load,
-		CacheFull: func() bool { return !c.roomy },
-		CatchUp:   func(context.Context, string) error { return c.lag },
+		MayBeSplit: m.split.Load,
+		CacheFull:  func() bool { return !c.roomy },
+		CatchUp:    func(context.Context, string) error { return c.lag },
 	}})
 	m.handler = m.Mount(m)
 	closed := m.AcceptForwarded(m.handler)
@@ -344,6 +346,16 @@ func TestNextOwnerReplacesDecliningOrUnreachableHomeNode(t *testing.T) {
 
 		c.net.Partition([]p2p.NodeID{via}, c.owners)
 		c.expect(via, "POST /?5", via, "[5] from all")
+	})
+}
+
+func TestAHomeNodeThatAloneBelievesInASplitLeavesRequestsToTheNextOwner(t *testing.T) {
+	onCluster(t, nil, func(c *cluster) {
+		via, home, next := c.others[0], c.owners[0], c.owners[1]
+		c.nodes[home].split.Store(true)
+		c.expect(via, "POST /?1", next, "[1]")
+		c.nodes[via].split.Store(true)
+		c.expect(via, "GET /", home, "[1]")
 	})
 }
 

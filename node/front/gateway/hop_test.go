@@ -85,8 +85,9 @@ func entryNode(b *testing.B, f front) http.Handler {
 			Transport: h, Members: members, Router: routing.New(routing.Config{Self: h.Self(), Alive: members.Alive}), Ring: func() *ring.Ring { return owners },
 		})
 		g := newGateway(b, Config{Cluster: &Cluster{
-			CatchUp: func(context.Context, string) error { return nil },
-			Now:     time.Now, AwaitResumed: func(context.Context) {},
+			MayBeSplit: func() bool { return false },
+			CatchUp:    func(context.Context, string) error { return nil },
+			Now:        time.Now, AwaitResumed: func(context.Context) {},
 			Transport: h, Homes: homes, AccountOf: func(string) string { return account }, Draining: func() bool { return false },
 		}})
 		handler, f.serve = g.Mount(f), nil
