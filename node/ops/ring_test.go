@@ -115,6 +115,7 @@ func TestTheCopiesOfNodesThatStayDownAreMadeUp(t *testing.T) {
 			s.Equal("1", s.BlockCount(i))
 		}
 		statusSays(s, "owns no partitions")
+		statusSays(s, "S3 and federated sign-ups wait for them, since confirmed writes may be on no other node")
 		s.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/posts/"+deleted, nil, nil)
 
 		time.Sleep(time.Minute) // nothing is kept of the deletion

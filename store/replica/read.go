@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"grapevine/crdt/causal"
@@ -22,6 +23,7 @@ type readPath struct {
 	antiEntropy *antiEntropy
 
 	vectorQueries vectorQueries
+	awaitedOwners atomic.Pointer[[]p2p.NodeID]
 }
 
 // sessionWait is the maximum time that an owner waits for a session's write to arrive before the

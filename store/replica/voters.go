@@ -52,20 +52,34 @@ func (rp *readPath) runVoteChecks() {
 	}
 }
 
+// AwaitedOwners returns the past owners without whose answers some copies on this node get no vote.
+func (rp *readPath) AwaitedOwners() []p2p.NodeID {
+	if nodes := rp.awaitedOwners.Load(); nodes != nil {
+		return *nodes
+	}
+	return nil
+}
+
 // checkAllVotes reports whether any partitions are left to check.
 func (rp *readPath) checkAllVotes() (areLeft bool) {
 	place := rp.placement.Load()
 	if place == nil {
 		return false
 	}
+	chunks := slices.Collect(slices.Chunk(rp.votesToCheck(place), wire.MaxVectors))
+	awaited := make([][]p2p.NodeID, len(chunks))
 	var checking errgroup.Group
 	checking.SetLimit(maxVoteChecks)
-	for ps := range slices.Chunk(rp.votesToCheck(place), wire.MaxVectors) {
-		checking.Go(func() error { return rp.checkVotes(place, ps) })
+	for i, ps := range chunks {
+		checking.Go(func() (err error) {
+			awaited[i], err = rp.checkVotes(place, ps)
+			return err
+		})
 	}
 	if err := checking.Wait(); err != nil {
 		rp.log.Debug("could not store the votes of copies", "error", err)
 	}
+	rp.awaitedOwners.Store(new(slices.Compact(slices.Sorted(slices.Values(slices.Concat(awaited...))))))
 	return len(rp.votesToCheck(place)) > 0
 }
 
@@ -80,22 +94,26 @@ func (rp *readPath) votesToCheck(place *placement) (ps []store.Partition) {
 	return ps
 }
 
-// checkVotes ends the histories of those partitions whose past owners are out of the way.
-func (rp *readPath) checkVotes(place *placement, ps []store.Partition) error {
+// checkVotes ends the histories of those partitions whose past owners are out of the way. It returns the others.
+func (rp *readPath) checkVotes(place *placement, ps []store.Partition) (awaited []p2p.NodeID, _ error) {
 	heard, changed := rp.askPastOwners(place, ps), map[store.Partition]history{}
 	for i, p := range ps {
-		switch {
-		case place.own[p] && rp.inheritVote(place, heard, i, p):
+		if !place.own[p] {
+			if majorityVotes(place, heard, p) {
+				changed[p] = history{Since: rp.histories.of(p).Since, Past: []pastOwners{place.ownersOf(p)}}
+			}
+			continue
+		}
+		missing := rp.missingOwners(place, heard, i, p)
+		if awaited = append(awaited, missing...); len(missing) == 0 && rp.inherit(heard, i, p) {
 			changed[p] = history{Since: place.height}
-		case !place.own[p] && majorityVotes(place, heard, p):
-			changed[p] = history{Since: rp.histories.of(p).Since, Past: []pastOwners{place.ownersOf(p)}}
 		}
 	}
 	defer rp.histories.lock()()
 	if len(changed) == 0 || rp.placement.Load() != place {
-		return nil
+		return awaited, nil
 	}
-	return rp.histories.commit(rp.ctx, rp.engine, changed, store.Batch{})
+	return awaited, rp.histories.commit(rp.ctx, rp.engine, changed, store.Batch{})
 }
 
 // askPastOwners asks the owners of some partitions, the past owners that any answer names, and so on. It returns the
@@ -154,13 +172,26 @@ func possibleOwners(place *placement, heard answers, i int, p store.Partition) [
 	return slices.CompactFunc(sets, slices.Equal)
 }
 
-// inheritVote fetches the writes and the last votes of the ith partition from the nodes that have answered, if they
-// stand for all its possible owners. It reports whether it has.
-func (rp *readPath) inheritVote(place *placement, heard answers, i int, p store.Partition) bool {
-	mayGoOn := func(owners []p2p.NodeID) bool { return !rp.standFor(place, heard, i, owners) }
-	if !majorityVotes(place, heard, p) && slices.ContainsFunc(possibleOwners(place, heard, i, p), mayGoOn) {
-		return false
+// missingOwners returns the possible owners of the ith partition that may have confirmed writes without the nodes that
+// have answered, or may go on doing so. It leaves out the sets of which a majority has answered.
+func (rp *readPath) missingOwners(place *placement, heard answers, i int, p store.Partition) (missing []p2p.NodeID) {
+	if majorityVotes(place, heard, p) {
+		return nil
 	}
+	isOutOfTheWay := func(node p2p.NodeID) bool {
+		return heard[node] != nil || !place.members[node] && !rp.net.handsOver(place.ring.Member(node))
+	}
+	for _, owners := range possibleOwners(place, heard, i, p) {
+		remembers := func(node p2p.NodeID) bool { return heard[node] != nil && heard[node].remembers(place, i, owners) }
+		if !most(owners, remembers) {
+			missing = append(missing, slices.DeleteFunc(slices.Clone(owners), isOutOfTheWay)...)
+		}
+	}
+	return missing
+}
+
+// inherit fetches the writes and the last votes of the ith partition in some answers, and reports whether it has.
+func (rp *readPath) inherit(heard answers, i int, p store.Partition) bool {
 	ctx, cancel := context.WithTimeout(rp.ctx, syncTimeout)
 	defer cancel()
 	for _, node := range slices.Sorted(maps.Keys(heard)) {
@@ -173,16 +204,6 @@ func (rp *readPath) inheritVote(place *placement, heard answers, i int, p store.
 		}
 	}
 	return true
-}
-
-// standFor reports whether a set of owners has confirmed nothing that the nodes which have answered lack, and can
-// confirm nothing more in an earlier view. That needs a majority of them, or all that are not gone.
-func (rp *readPath) standFor(place *placement, heard answers, i int, owners []p2p.NodeID) bool {
-	remembers := func(node p2p.NodeID) bool { return heard[node] != nil && heard[node].remembers(place, i, owners) }
-	isMissing := func(node p2p.NodeID) bool {
-		return heard[node] == nil && (place.members[node] || rp.net.handsOver(place.ring.Member(node)))
-	}
-	return most(owners, remembers) || !slices.ContainsFunc(owners, isMissing)
 }
 
 // remembers reports whether one of some owners of the ith partition has all that it has done as one of them.

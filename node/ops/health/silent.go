@@ -146,7 +146,7 @@ func (s Reports) placeInRing(silent []View) (out []string) {
 		case m.Incoming > 0 && m.State == "active":
 			out = append(out, "a change of the ring waits for node "+shortID(m.ID))
 		case m.Weight == 0:
-			out = append(out, "node "+shortID(m.ID)+" owns no partitions: the other nodes have all copies")
+			out = append(out, "node "+shortID(m.ID)+" owns no partitions: the other nodes have taken them over")
 		}
 	}
 	return out

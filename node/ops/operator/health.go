@@ -114,6 +114,7 @@ type absence struct {
 	node      p2p.NodeID
 	owner     bool // it owns partitions that this node owns too
 	awaited   bool // writes wait for its confirmation
+	mayDecide bool // it is a past owner, for which strong requests wait
 	successor bool // this node is leaving, and the absent one must first have its data
 	noRoom    bool // it is not replaced, for lack of disk space
 }
@@ -146,6 +147,11 @@ func (s *Service) down(status []replica.PartitionStatus, waits map[p2p.NodeID]in
 			note(id).awaited = true
 		}
 	}
+	for _, id := range s.cfg.Store.AwaitedOwners() {
+		if s.isDown(id) {
+			note(id).mayDecide = true
+		}
+	}
 	out := make([]absence, 0, len(missed))
 	for _, id := range slices.Sorted(maps.Keys(missed)) {
 		out = append(out, *missed[id])
@@ -162,6 +168,9 @@ func (a absence) problem() apitypes.HealthProblem {
 	}
 	if a.owner && a.noRoom {
 		why = append(why, "the other nodes lack the disk space to make them up")
+	}
+	if a.mayDecide {
+		why = append(why, "S3 and federated sign-ups wait for it, since confirmed writes may be on no other node")
 	}
 	if a.successor {
 		why = append(why, health.BlocksLeave)

@@ -133,6 +133,7 @@ type replicas interface {
 	RingView() *ring.View
 	Ring() *ring.Ring
 	Active() bool
+	AwaitedOwners() []p2p.NodeID
 	CheckWritable(ctx context.Context) error
 	Status() []replica.PartitionStatus
 	Totals() replica.Totals
