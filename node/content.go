@@ -56,7 +56,7 @@ func (n *Node) buildContent(a accountParts) contentParts {
 		Watermarks:   n.store.Watermarks(), PartitionOf: n.partitionOf,
 		Steady: n.store.Steady, AlertAutoDelete: a.users.AlertAutoDelete, Version: n.version,
 	})
-	n.schedule(c.posts.ClosePolls(), c.posts.CompleteMentions())
+	n.schedule(c.posts.ClosePolls(), c.posts.CompleteMentions(), c.posts.EndUndone())
 	c.media = n.startMedia(a.purges, c.remote)
 	c.previews = n.makePreviews(c.posts, c.media)
 	n.objects = objects.New(objects.Config{

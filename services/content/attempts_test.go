@@ -319,6 +319,31 @@ func TestAReplyThatIsShownAgainUnderItsOtherIDIsNotHidden(t *testing.T) {
 	})
 }
 
+func TestWhatWasUndoneUnderTheOtherIDIsRemovedBeforeThatIsForgotten(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		parent := a.send(http.StatusCreated, 0, a.bob, "POST /v1/posts", "", `{"text":"parent"}`)
+		first, second, heal := a.twice(fmt.Sprintf(`{"text":"once","reply_to":%q}`, parent))
+		thread := a.send(http.StatusCreated, 0, a.ada, "POST /v1/posts", "t", `{"text":"thread"}`)
+		again := a.send(http.StatusCreated, 1, a.ada, "POST /v1/posts", "t", `{"text":"thread"}`)
+		a.send(http.StatusNoContent, 0, a.bob, "PUT /v1/posts/"+first+"/hidden", "", "")
+		a.send(http.StatusNoContent, 0, a.bob, "PUT /v1/posts/"+thread+"/mute", "", "")
+		a.send(http.StatusNoContent, 1, a.cyd, "DELETE /v1/posts/"+again+"/mute", "", "")
+		time.Sleep(time.Second)
+		a.send(http.StatusNoContent, 1, a.bob, "DELETE /v1/posts/"+second+"/hidden", "", "")
+		a.send(http.StatusNoContent, 1, a.bob, "DELETE /v1/posts/"+again+"/mute", "", "")
+		a.send(http.StatusNoContent, 0, a.cyd, "PUT /v1/posts/"+thread+"/mute", "", "")
+		heal()
+		time.Sleep(15 * time.Minute) // until the first sweep
+		isStored := func(k store.Key) bool {
+			rows, err := a.Nodes[2].Store().GetMany(a.T.Context(), []store.Key{k})
+			a.Succeeds(err)
+			return rows[0].Exists()
+		}
+		a.Equal("false false true", isStored(schema.HiddenReply(a.bob.ID, first)),
+			isStored(schema.MutedThread(a.bob.ID, thread)), isStored(schema.MutedThread(a.cyd.ID, thread)))
+	})
+}
+
 func TestRepostsOfBothAttemptsBecomeOneThatBothIDsLeadTo(t *testing.T) {
 	withAttempts(t, func(a attempts) {
 		a.AllowOneCopy()

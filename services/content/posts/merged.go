@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -62,6 +63,51 @@ func (s *Service) stored(ctx context.Context, id string) (*view, error) {
 
 // withRemovals returns a context for reads that need the time of a removal, which caches do not keep.
 func withRemovals(ctx context.Context) context.Context { return store.ConfirmReads(ctx) }
+
+// EndUndone returns the task that removes a mute or hiding that was undone later under another ID of its post. Reads
+// know that only for as long as the removal is remembered.
+func (s *Service) EndUndone() tasks.Task {
+	isSwitch := func(f store.Family) bool { return f == schema.FamilyMutedThread || f == schema.FamilyHiddenReply }
+	return tasks.Sweep("end_undone_mutes", isSwitch, func(ctx context.Context, page []store.Entry) (failed error) {
+		for _, e := range page {
+			failed = cmp.Or(failed, s.endIfUndone(ctx, e))
+		}
+		return failed
+	})
+}
+
+func (s *Service) endIfUndone(ctx context.Context, e store.Entry) error {
+	user, id, _ := schema.Split(e.Key)
+	if s.now().Sub(social.TimeOf(id)) > schema.AttemptLife+store.RemovalsLast {
+		return nil
+	}
+	post, err := s.stored(ctx, id)
+	if social.KindOf(err) == social.NotFound {
+		return nil
+	} else if err != nil || len(post.ids()) == 1 {
+		return err
+	}
+	key := schema.MutedThread
+	if e.Key.Family == schema.FamilyHiddenReply {
+		key = schema.HiddenReply
+	}
+	if isOn, err := s.isOnForAny(ctx, user, post.ids(), key); err != nil || isOn {
+		return err
+	}
+	return s.mark(ctx, schema.RemoveAsRead(e.Key, e.Row))
+}
+
+// isOnForAny reports whether a user's last action on any ID of a merged post was to turn a switch on.
+func (s *Service) isOnForAny(
+	ctx context.Context, user string, ids []string, key func(user, post string) store.Key,
+) (bool, error) {
+	keys := make([]store.Key, len(ids))
+	for i, id := range ids {
+		keys[i] = key(user, id)
+	}
+	rows, err := s.rows.GetMany(withRemovals(ctx), keys)
+	return err == nil && schema.IsOnForAny(rows), err
+}
 
 // mergedActions returns the likes, bookmarks or reposts of the post into which that of some keys was merged. The node
 // that has them may not have heard of the merge, so they are looked for among those of all later attempts.

@@ -111,12 +111,7 @@ func (s *Service) mutedSince(ctx context.Context, sc viewerFilters, posts []*vie
 
 // unlessUnmuted returns the IDs of a merged post, or none if the user's last action on any of them was to unmute it.
 func (s *Service) unlessUnmuted(ctx context.Context, user string, ids []string) ([]string, error) {
-	keys := make([]store.Key, len(ids))
-	for i, id := range ids {
-		keys[i] = schema.MutedThread(user, id)
-	}
-	rows, err := s.rows.GetMany(withRemovals(ctx), keys)
-	if err != nil || !schema.IsOnForAny(rows) {
+	if isMuted, err := s.isOnForAny(ctx, user, ids, schema.MutedThread); !isMuted {
 		return nil, err
 	}
 	return ids, nil
