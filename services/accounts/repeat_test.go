@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/p2p/simnet"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 // justSplit cuts node 0 off, without the time to notice it.
@@ -87,19 +89,23 @@ func TestARepeatNotifiesNobodyAndKeepsAnApproval(t *testing.T) {
 	})
 }
 
+// The follower's new reverse index row can reach a node before the removal does.
 func TestARemovedFollowerWhoRepeatsTheFollowNeedsANewApproval(t *testing.T) {
 	t.Parallel()
-	simcluster.Simulate(t, 3, simcluster.LAN, func(s *simcluster.Simulation) {
-		s.AllowOneCopy()
-		ada, bob := lockedAndFollowed(s)
-		heal := justSplit(s)
-		s.Expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/users/me/followers/"+ada.ID, nil, nil)
-		time.Sleep(2 * time.Second)
-		s.Expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/me/following/"+bob.ID, nil, nil)
-		heal()
-		s.Lists(2, bob, "/v1/users/me/followers")
-		s.Lists(2, bob, "/v1/users/me/follow-requests", "ada")
-	})
+	for seed := range testenv.Seeds(24) {
+		jitter := simnet.Options{Seed: uint64(seed), MaxDelay: 100 * time.Millisecond}
+		simcluster.Simulate(t, 3, jitter, func(s *simcluster.Simulation) {
+			s.AllowOneCopy()
+			ada, bob := lockedAndFollowed(s)
+			heal, side := justSplit(s), seed%2
+			s.Expect(http.StatusNoContent, side, bob, "DELETE", "/v1/users/me/followers/"+ada.ID, nil, nil)
+			time.Sleep(2 * time.Second)
+			s.Expect(http.StatusNoContent, 1-side, ada, "PUT", "/v1/users/me/following/"+bob.ID, nil, nil)
+			heal()
+			s.Lists(2, bob, "/v1/users/me/followers")
+			s.Lists(2, bob, "/v1/users/me/follow-requests", "ada")
+		})
+	}
 }
 
 // lockedAndFollowed returns an account, and a locked one that has approved it as a follower.

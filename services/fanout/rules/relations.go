@@ -2,12 +2,14 @@ package rules
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -153,11 +155,15 @@ func (d *derivation) enforceLock(ctx context.Context, author string, followers .
 	}
 	lock, _ := account.Field(schema.FieldLocked)
 	for _, e := range followers {
-		if cause, err := schema.DecodeCause(e.Row); err != nil || cause.At < lock.Time {
+		cause, err := schema.DecodeCause(e.Row)
+		if err != nil || cause.At < lock.Time {
 			continue
 		}
 		follower := schema.Other(e.Key)
-		follow, err := d.getFromAnyOwner(schema.Following(follower, author))
+		follow, err := d.getSource(schema.Following(follower, author), cause)
+		if errors.Is(err, errInDoubt) {
+			err = d.add(ctx, doubt(e.Key))
+		}
 		if err != nil {
 			return err
 		}
@@ -170,6 +176,21 @@ func (d *derivation) enforceLock(ctx context.Context, author string, followers .
 		}
 	}
 	return nil
+}
+
+// getSource is getFromAnyNode for the source of a reverse index row with a cause. That row can overtake the removal
+// of an earlier action, so the error is also errInDoubt while no reachable owner has that removal.
+func (d *derivation) getSource(k store.Key, cause schema.Cause) (crdt.Row, error) {
+	isEarlier := func(row crdt.Row) bool { return row.Exists() && schema.CauseOf(row).At < cause.At }
+	row, err := d.getFromAnyNode(k)
+	if err != nil || !isEarlier(row) {
+		return row, err
+	}
+	rows, err := d.rows.GetMany(consistency.Everyone(d.reads), []store.Key{k})
+	if err != nil || isEarlier(rows[0]) {
+		return crdt.Row{}, cmp.Or(err, errInDoubt)
+	}
+	return rows[0], nil
 }
 
 // approve turns requests into follows if the author has unlocked the account. A request may also
