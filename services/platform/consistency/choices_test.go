@@ -15,7 +15,7 @@ var choices = map[string]int{
 	"consistency.Brief":           8,
 	"consistency.Confirm":         23,
 	"consistency.Confirming":      7,
-	"consistency.Everyone":        40,
+	"consistency.Everyone":        41,
 	"consistency.FromAll":         4,
 	"consistency.GetConfirmed":    16,
 	"consistency.Latest":          12,
