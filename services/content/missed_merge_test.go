@@ -87,6 +87,27 @@ func TestOfTheChangesToBothAttemptsTheLaterWinsInEachField(t *testing.T) {
 	})
 }
 
+func TestAMergeDoesNotUndoALaterEditThatItHasNotSeen(t *testing.T) {
+	withAttempts(t, func(a attempts) {
+		a.Settle()
+		a.isolate(0)
+		first := a.attempt(0, `{"text":"0"}`)
+		a.send(http.StatusOK, 0, a.ada, "PATCH /v1/posts/"+first, "", `{"text":"1"}`)
+		time.Sleep(time.Second)
+		second := a.attempt(1, `{"text":"0"}`)
+		a.Settle()
+		a.Net.Partition([]p2p.NodeID{a.Nodes[1].Name}, []p2p.NodeID{a.Nodes[2].Name})
+		a.Settle()
+		a.send(http.StatusOK, 2, a.ada, "PATCH /v1/posts/"+second, "", `{"text":"2"}`)
+		a.isolate(2)
+		a.Equal("1", a.read(1, first).Text)
+		a.Heal()
+		for i := range a.Nodes {
+			a.Equal("2", a.read(i, first).Text)
+		}
+	})
+}
+
 // switches sends bob's request for each thing that he can switch on or off for a post, and lets a moment pass.
 func (a attempts) switches(node int, method, id string) {
 	for _, action := range []string{"/like", "/repost", "/bookmark", "/mute"} {

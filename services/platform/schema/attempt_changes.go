@@ -53,10 +53,17 @@ func changesIn(key crdt.Row, ids []string) (changes []change) {
 	slices.SortFunc(changes, func(a, b change) int { return cmp.Or(cmp.Compare(b.Time, a.Time), b.Dot.Compare(a.Dot)) })
 	for i, later := range changes {
 		for _, c := range changes[i+1:] {
-			maps.DeleteFunc(c.fields, func(id uint8, _ []byte) bool { _, isSet := later.fields[id]; return isSet })
+			for id := range later.fields {
+				maps.DeleteFunc(c.fields, func(earlier uint8, _ []byte) bool { return replaces(id, earlier) })
+			}
 		}
 	}
 	return changes
+}
+
+// replaces reports whether setting a field of a post outdates one that was set earlier.
+func replaces(later, earlier uint8) bool {
+	return later == earlier || later == FieldEdit && describesText(earlier)
 }
 
 // forgetChanges returns the mutation, if any, that ends the changes that are outdated, or all if the post is deleted.
@@ -75,20 +82,22 @@ func forgetChanges(key store.Entry, ids []string) []store.Mutation {
 }
 
 // takeLateChanges returns the mutations, if any, that give a post the changes of the attempts that were merged into it
-// without them.
+// without them, and its own that a merge has overwritten without seeing them.
 func (a attempt) takeLateChanges(changes []change) []store.Mutation {
-	merge, _ := a.row.Field(FieldFormerIDs)
 	var fields []store.FieldValue
 	var from []string
 	isNew := false
 	for _, c := range changes {
-		if !slices.Contains(FormerIDs(a.row), string(c.Value)) {
+		isOwn := string(c.Value) == a.ID
+		if !isOwn && !slices.Contains(FormerIDs(a.row), string(c.Value)) {
 			continue
 		}
-		from = append(from, string(c.Value))
+		if !isOwn {
+			from = append(from, string(c.Value))
+		}
 		for _, id := range slices.Sorted(maps.Keys(c.fields)) {
 			// What a merge has copied is as old as its original, which is not the latest change.
-			if has, _ := a.row.Field(id); has.Dot == has.Birth || has.Dot == merge.Dot || has.Time < c.Time {
+			if has, _ := a.row.Field(id); a.isCopied(has) || !isOwn && (has.Dot == has.Birth || has.Time < c.Time) {
 				fields = append(fields, store.FieldValue{ID: id, Value: c.fields[id]})
 				isNew = isNew || !bytes.Equal(has.Value, c.fields[id])
 			}

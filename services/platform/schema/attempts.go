@@ -210,6 +210,12 @@ func attemptOf(id string, get func(store.Key) crdt.Row) (a attempt, err error) {
 	return a, err
 }
 
+// isCopied reports whether a field was last written by a merge.
+func (a attempt) isCopied(f crdt.Field) bool {
+	merge, isMerged := a.row.Field(FieldFormerIDs)
+	return isMerged && f.Dot == merge.Dot
+}
+
 // mergeInto returns the mutations that replace an attempt with another, which gets its later changes. Fan-out
 // moves the rows under it.
 func (a attempt) mergeInto(kept attempt) []store.Mutation {
@@ -249,6 +255,12 @@ func (a attempt) take(changes []store.FieldValue, ids []string) (ms []store.Muta
 	for _, m := range a.Media {
 		if !slices.Contains(files, m.ID) {
 			ms = append(ms, EndMedia(PostMedia(a.ID, m.ID))...)
+		}
+	}
+	newer := changes
+	for _, f := range currentFields(a.row) { // so that they still count as copied
+		if a.isCopied(f) && !slices.ContainsFunc(newer, func(c store.FieldValue) bool { return replaces(c.ID, f.ID) }) {
+			changes = append(changes, store.FieldValue{ID: f.ID, Value: f.Value})
 		}
 	}
 	ids = slices.Compact(slices.Sorted(slices.Values(slices.Concat(ids, FormerIDs(a.row)))))

@@ -42,13 +42,17 @@ func currentFields(post crdt.Row) (fields []crdt.Field) {
 	edit, isEdited := post.Field(FieldEdit)
 	for _, f := range post.Fields {
 		current, _ := post.Field(f.ID)
-		describesText := f.ID == FieldEditMentions || f.ID == FieldNamed || f.ID == FieldMarkup
-		isOutdated := describesText && isEdited && f.Dot != edit.Dot
+		isOutdated := describesText(f.ID) && isEdited && f.Dot != edit.Dot
 		if f.Dot == current.Dot && f.Birth == current.Birth && !isOutdated {
 			fields = append(fields, f)
 		}
 	}
 	return fields
+}
+
+// describesText reports whether a field of a post is valid only if it was written with the current FieldEdit.
+func describesText(field uint8) bool {
+	return field == FieldEditMentions || field == FieldNamed || field == FieldMarkup
 }
 
 // WrittenAt returns when a row was first written that was created together with a post, or is the post's own. Showing a
