@@ -2,6 +2,7 @@ package federation_test
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -66,7 +67,12 @@ func TestADuplicateRepostIsUndoneOnOtherServers(t *testing.T) {
 		m.Net.Heal()
 		m.Converge()
 		m.idle()
-		isAnnounce := func(activity string) bool { return activity == "Announce" } // a node that is alone repeats these
-		m.Equal("[Undo Announce]", slices.DeleteFunc(typesSince(zoe, before), isAnnounce))
+		undone := map[string]string{} // by ID, since two leaders can each deliver an activity as a split heals
+		for _, d := range zoe.Inbox()[before:] {
+			if d.Activity.Type != "Announce" {
+				undone[d.Activity.ID] = d.Activity.Type + " " + d.Activity.Object.Type
+			}
+		}
+		m.Equal("[Undo Announce]", slices.Collect(maps.Values(undone)))
 	})
 }
