@@ -249,11 +249,11 @@ var knownSchedules = map[string]simulation.Schedule{
 			{Kind: "crash", Node: home, After: 100 * time.Millisecond}, {Kind: "app-read", Node: third},
 		}
 	}),
-	// A node is cut off while the home node commits the write that it has forwarded.
+	// A node loses its link to the home node while that commits the write that it has forwarded.
 	"forward-twice": inEveryOrder(func(home, second, _ int) []simulation.Action {
 		return []simulation.Action{
 			{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-post", Node: second, Peer: second},
-			{Kind: "partition", N: 1 << (second - 1), After: 100 * time.Millisecond},
+			{Kind: "cut", Node: second, Peer: home, After: 100 * time.Millisecond},
 		}
 	}),
 	// A node writes again after its disk was rolled back, while no peer can inform it of that.
