@@ -159,10 +159,14 @@ func (c outbox) begin(ctx context.Context, j job, s sent, activity doc) error {
 	s.ID, s.Activity = fmt.Sprint(activity["id"]), schema.Document(activity)
 	s.Pending = j.Kind == schema.SendFollow // only that job may find a record and send nothing
 	last, err := c.broadcaster.sent(ctx, j.Actor, j.Kind, j.Subject)
-	if unlessRefused(err) == nil && last.ID != s.ID {
-		err = c.recordSent(ctx, j, s)
+	if unlessRefused(err) != nil {
+		return err
 	}
-	if err != nil {
+	if last.ID != s.ID {
+		last = s
+	}
+	// A repeat is recorded too, since it can replace the pending Undo of a node that has removed the first record.
+	if err := c.recordSent(ctx, j, last); err != nil {
 		return err
 	}
 	return c.queueSent(ctx, j, s)

@@ -151,7 +151,11 @@ func (d *derivation) profileJobs(user string, row crdt.Row) ([]job, error) {
 
 // postJobs returns the jobs for a member's new or deleted post, given its author post row.
 func (d *derivation) postJobs(author, id string, listed crdt.Row) ([]job, error) {
-	if !listed.Exists() || schema.IsSet(listed, schema.FieldLocalOnly) || schema.IsSet(listed, schema.FieldMayBeLocal) && !schema.IsGone(listed) || schema.Undecided(listed) != "" {
+	if !listed.Exists() { // another node has dealt with the deletion, and this one may have sent a repost meanwhile
+		return d.repostUndoJobs(author, id)
+	}
+	mayBeLocal := schema.IsSet(listed, schema.FieldMayBeLocal) && !schema.IsGone(listed)
+	if schema.IsSet(listed, schema.FieldLocalOnly) || mayBeLocal || schema.Undecided(listed) != "" {
 		return nil, nil
 	}
 	r, err := d.readership(author)
@@ -163,8 +167,7 @@ func (d *derivation) postJobs(author, id string, listed crdt.Row) ([]job, error)
 	case !send.Ended:
 		return when(r.remote || schema.IsSet(listed, schema.FieldFederates), send), nil
 	case schema.IsSet(listed, schema.FieldIsRepost):
-		sent, err := d.get(schema.Sent(author, send.Kind, id))
-		return when(sent.Exists(), send), err
+		return d.repostUndoJobs(author, id)
 	}
 	followed, err := d.hasHadRemoteFollower(author)
 	if err != nil {
@@ -176,6 +179,12 @@ func (d *derivation) postJobs(author, id string, listed crdt.Row) ([]job, error)
 	}
 	audience, err := schema.DecodeAudience(listed)
 	return append(jobs, when(audience.Visibility == social.Public, job{Actor: author, Kind: schema.SendDeletion, Subject: id, Relays: true})...), err
+}
+
+// repostUndoJobs returns the job for a deleted post, if it was a repost that has been sent.
+func (d *derivation) repostUndoJobs(author, id string) ([]job, error) {
+	sent, err := d.get(schema.Sent(author, schema.SendPost, id))
+	return when(sent.Exists(), job{Actor: author, Kind: schema.SendPost, Subject: id, Ended: true}), err
 }
 
 // hasHadRemoteFollower reports whether an account on another server follows a member, or once did.
