@@ -90,6 +90,7 @@ func ringChanges() map[string]simulation.Schedule {
 		"a job survives the disks that had its queue":                  recorded(160512),
 		"a forgotten node returns with the only copy of an object":     recorded(820257),
 		"a node joins on each side of a split of two":                  recorded(850576),
+		"a repost is undone while its leader is cut off":               recorded(910507),
 	}
 }
 
