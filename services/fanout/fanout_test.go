@@ -1,6 +1,7 @@
 package fanout_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -90,6 +91,22 @@ func TestTombstoneIsKeptUntilDerivedRowsAreRemoved(t *testing.T) {
 		time.Sleep(time.Minute)
 		wantIDs(t, "author's list", w.rowsOf(schema.FamilyAuthorPost, ann), nil)
 		wantIDs(t, "mentions", w.rowsOf(schema.FamilyMentioned, bob), nil)
+	})
+}
+
+func TestADeletionThatWasLostIsRepeatedIfTheRemovalOfItsTombstoneSurvives(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		w.start(newLog(w), true, nil)
+		ann := w.signUp("ann")
+		id := w.post(ann, social.NewPost{Text: "deleted"})
+		synctest.Wait()
+		removal := store.Mutation{Key: schema.AuthorPost(ann.User, id), Op: store.Remove}
+		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{removal}})
+		w.must(err)
+		synctest.Wait()
+		if _, err := w.rows.Get(t.Context(), schema.Post(id)); !errors.Is(err, store.ErrNotFound) {
+			t.Errorf("reading the post gives %v", err)
+		}
 	})
 }
 

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -183,7 +184,7 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 // post lists a post and tells those who must know of it, or withdraws a deleted one.
 func (d *derivation) post(ctx context.Context, author, id string, row crdt.Row) error {
 	if !row.Exists() {
-		return d.removeLeftovers(ctx, id)
+		return cmp.Or(d.removeLeftovers(ctx, id), d.repeatDeletion(ctx, author, id))
 	}
 	if schema.IsGone(row) {
 		d.tombstones[schema.AuthorPost(author, id)] = true

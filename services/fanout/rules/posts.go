@@ -181,6 +181,21 @@ func (d *derivation) removeLeftovers(ctx context.Context, id string) error {
 	return nil
 }
 
+// repeatDeletion removes a post whose tombstone was removed. That write can outlast all disks that had the deletion.
+func (d *derivation) repeatDeletion(ctx context.Context, author, id string) error {
+	post, err := d.get(schema.Post(id))
+	if err != nil || !post.Exists() {
+		return err
+	}
+	if isListed, err := d.existsAnywhere(schema.AuthorPost(author, id)); err != nil || isListed { // it was put back
+		return err
+	}
+	if err := d.awaitRestore(schema.Post(id), post); err != nil {
+		return err
+	}
+	return d.add(ctx, schema.RemoveAsRead(schema.Post(id), post))
+}
+
 // removePostChildren removes rows under a post, given its tombstone: either its source rows, such as edits, or all the
 // others. Those of a hidden post stay.
 func (d *derivation) removePostChildren(ctx context.Context, id string, listed crdt.Row, sources bool) error {
