@@ -83,8 +83,11 @@ type lineage struct {
 }
 
 // lineageOf follows a post upwards until a detached reply. Whoever has hidden a reply still sees it in its place.
-func (s *Service) lineageOf(ctx context.Context, viewer, id string) (l lineage, _ error) {
-	ids, err := s.above(ctx, id, "", maxWhole)
+func (s *Service) lineageOf(ctx context.Context, viewer string, p social.Post) (l lineage, _ error) {
+	ids, err := s.above(ctx, p.ReplyTo, "", maxWhole-1)
+	if p.ReplyTo != "" { // from the caller's post, which may be so new that only a majority has it
+		ids = append(ids, p.ReplyTo)
+	}
 	if err = l.unlessPartial(ctx, err); err != nil {
 		return l, err
 	}
@@ -93,7 +96,7 @@ func (s *Service) lineageOf(ctx context.Context, viewer, id string) (l lineage, 
 		l.isPartial = l.isPartial || err != nil
 		return views, err
 	}
-	path, err := paging.Reachable(ctx, append(slices.Clip(ids), id), load)
+	path, err := paging.Reachable(ctx, append(slices.Clip(ids), p.ID), load)
 	l.above = ids
 	s.prefetchHosts(ctx, path)
 	for i, v := range path {
@@ -126,7 +129,7 @@ func (s *Service) IsDetached(ctx context.Context, p social.Post) (bool, error) {
 	if p.ReplyTo == "" {
 		return false, nil
 	}
-	l, err := s.lineageOf(ctx, "", p.ID)
+	l, err := s.lineageOf(ctx, "", p)
 	return l.isDetached, err
 }
 
@@ -136,7 +139,7 @@ func (s *Service) HideReply(ctx context.Context, who social.Identity, id string)
 	if err != nil {
 		return err
 	}
-	l, err := s.lineageOf(ctx, who.User, reply.ID)
+	l, err := s.lineageOf(ctx, who.User, reply)
 	if err != nil {
 		return err
 	}

@@ -157,7 +157,7 @@ func (s *Service) withAncestors(
 	if post.post.Origin != nil && !viewer.Anonymous() && s.federation != nil {
 		s.federation.CompleteThread(ctx, post.post)
 	}
-	if l, err = s.lineageOf(ctx, viewer.User, post.post.ID); err == nil {
+	if l, err = s.lineageOf(ctx, viewer.User, post.post); err == nil {
 		up, err = s.resolveReachable(ctx, viewer, l.above[max(len(l.above)-limit, 0):])
 	}
 	return post, slices.DeleteFunc(up, func(v resolved) bool { return v.view == nil }), l, err
