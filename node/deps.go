@@ -85,6 +85,8 @@ type Deps struct {
 	// StartProblems names what the node has had to start without.
 	StartProblems []apitypes.HealthProblem
 
+	// IsRestarted means that a node has run with this identity before, perhaps on another disk.
+	IsRestarted bool
 	// Rejoins means that this node has been a member of a cluster. With an empty disk it
 	// must then rejoin that cluster instead of creating one.
 	Rejoins bool

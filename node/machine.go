@@ -185,6 +185,8 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger,
 	if m.certs != nil {
 		deps.RenewCertificate = m.certs.Renew
 	}
+	_, err = ReadID(cfg.Data)
+	deps.IsRestarted = err == nil
 	if err := m.openNetwork(ctx, cfg, deps.Keeper, log, metrics); err != nil {
 		return err
 	}

@@ -118,8 +118,8 @@ func id(i int) p2p.NodeID { return p2p.NodeID(fmt.Sprintf("node-%c", 'a'+i)) }
 // start starts a node, on its old disk if it had one. The first node founds the cluster.
 func (c *cluster) start(id p2p.NodeID) *node {
 	c.t.Helper()
-	n := c.nodes[id]
-	if n == nil {
+	n, isRestarted := c.nodes[id]
+	if !isRestarted {
 		n = &node{id: id, db: memdb.New()}
 	} else {
 		n.db = n.db.Reopen()
@@ -155,7 +155,7 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed, Defaults: defaults,
 		Indexes: cmp.Or(c.derives, byValue(1)), AllHaveIndexes: func() bool { return !c.unused.Load() },
-		Public: c.public,
+		Public: c.public, IsRestarted: isRestarted,
 		MinCopies: func() int {
 			if c.takesOne.Load() {
 				return 1

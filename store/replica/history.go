@@ -99,9 +99,10 @@ func (hs *histories) commit(
 }
 
 // after returns the histories that change with a new placement. previous is nil on a new disk.
-func (hs *histories) after(previous, next *placement) map[store.Partition]history {
+// A node that has run before may have been a member even if its first view does not say so.
+func (hs *histories) after(previous, next *placement, isRestarted bool) map[store.Partition]history {
 	changed := map[store.Partition]history{}
-	if _, wasMember := next.ring.View().Member(next.self); previous == nil && !wasMember {
+	if _, wasMember := next.ring.View().Member(next.self); previous == nil && !wasMember && !isRestarted {
 		return changed
 	}
 	for i, owns := range next.own {

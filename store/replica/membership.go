@@ -116,7 +116,7 @@ func (rm *ringMember) installWith(v *ring.View, b store.Batch, isFounder bool) e
 	defer rm.histories.lock()()
 	var changed map[store.Partition]history
 	if !isFounder {
-		changed = rm.histories.after(rm.placement.Load(), next)
+		changed = rm.histories.after(rm.placement.Load(), next, rm.cfg.IsRestarted)
 	}
 	b.Put(metaKey(metaView), v.Append(nil))
 	if err := rm.histories.commit(rm.ctx, rm.engine, changed, b); err != nil {

@@ -32,7 +32,10 @@ type Config struct {
 
 	// Found is the cluster to found if the engine has no ring view. If nil, the view is
 	// requested from a member.
-	Found  *ring.Cluster
+	Found *ring.Cluster
+	// IsRestarted means that Self has run before. If the engine is empty, it may have owned partitions on another disk.
+	IsRestarted bool
+
 	Weight uint32 // share of the data: 100 is an ordinary node, 0 owns nothing
 	// AutoWeight, if set, replaces Weight. It is asked every minute, with the weight in the ring, which is 0 at first.
 	AutoWeight func(current uint32) uint32

@@ -165,6 +165,39 @@ func TestAWipedOwnerDoesNotStandInForItsOldDisk(t *testing.T) {
 	})
 }
 
+func TestAWipedOwnerIsNoMajorityWithANodeThatNeverSawItJoin(t *testing.T) {
+	t.Parallel()
+	simulateBits(t, 6, 3, lan, func(c *cluster) {
+		v, behind, wiped, down := voting{cluster: c}, id(0), id(3), id(4)
+		v.crash(behind)
+		v.joins(wiped)
+		v.joins(down)
+		v.row = v.rowsWhere(down, func(_ store.Partition, owners []p2p.NodeID) bool {
+			return countOf([]p2p.NodeID{behind, wiped, down}, owners) == 3
+		})[0]
+		v.puts(wiped, "first")
+		v.crash(id(1))
+		v.crash(id(2))
+		v.puts(wiped, "second")
+		v.crash(wiped)
+		v.crash(down)
+		v.nodes[wiped].db = memdb.New()
+		v.start(behind)
+		v.start(wiped)
+		v.eventually("it has a view without itself", func() error {
+			if v.on(wiped).RingView() == nil {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+		v.start(id(1))
+		v.start(id(2))
+		v.refuse(wiped, behind)
+		v.start(down)
+		v.reads(wiped, "second")
+	})
+}
+
 func TestOfTwoOwnersNeitherGetsAMajorityWithANodeThatJoinsItsSide(t *testing.T) {
 	t.Parallel()
 	simulate(t, 2, lan, func(c *cluster) {

@@ -94,6 +94,7 @@ type peer struct {
 	zone       string
 	bootstraps bool // it bootstraps the cluster at its first start
 	member     bool // its disk belongs to a member of the cluster
+	hasRun     bool // on any disk
 	gone       bool // it has left, and its disk was discarded
 	leaving    bool // it was told to leave
 	seenBirths seenBirths
@@ -221,7 +222,7 @@ func (w *world) start(p *peer) {
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: p.disk, Blocks: p.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
-		RowCacheBytes: w.schedule.RowCache, Servers: servers,
+		RowCacheBytes: w.schedule.RowCache, Servers: servers, IsRestarted: p.hasRun,
 		Now:    func() time.Time { return time.Now().Add(time.Duration(p.skew.Load())) },
 		Cached: func(f store.Family) bool { return f == family || schema.Cached(f) },
 		Coordinated: func(at store.Partition, d causal.Dot, rows []store.Entry) {
@@ -234,6 +235,7 @@ func (w *world) start(p *peer) {
 		w.refused(p, err)
 		return
 	}
+	p.hasRun = true
 	p.live(n)
 	w.watch(p)
 }
