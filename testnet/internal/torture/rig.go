@@ -258,7 +258,8 @@ func (r *rig) forget(ctx context.Context, index int, wipe bool) error {
 	}
 	return r.until(ctx, forgetWithin, func(ctx context.Context) error {
 		return r.atAnother(index, func(c *client.Client) error {
-			_, err := c.Forget(ctx, gone.ID, client.RemovalOptions{})
+			// The other owners of a partition may be down as well. They return, and the referee misses what they lack.
+			_, err := c.Forget(ctx, gone.ID, client.RemovalOptions{AcceptLoss: true})
 			return err
 		})
 	})
