@@ -36,7 +36,7 @@ var layers = [][]string{
 		"store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks",
 		"services/platform/schema", "services/platform/txn", "services/platform/paging", "services/platform/lookup",
 		"services/platform/scatter", "services/platform/logtail", "services/transfer/restore/plan",
-		"node/ops/finding",
+		"node/ops/finding", "services/platform/issuers",
 	},
 	4: {"node/client", "services/platform/timers", "services/fanout/rules", "node/ops/trace", "services/accounts/access", "services/accounts/users", "services/moderation/policy", "services/transfer/takeover/oldids", "services/content/emoji", "services/accounts/graph", "services/content/posts", "services/feeds/timeline", "services/feeds/lists", "services/transfer/accountarchive", "services/discovery/trends", "services/feeds/notify", "services/feeds/conversations", "services/feeds/filters", "services/content/announcements", "services/platform/files", "services/platform/delivery", "services/discovery/search/text", "services/platform/servicetest"},
 	5: {
@@ -71,7 +71,9 @@ var families = [][]string{
 	{"services/platform/txn", "services/platform/schema"},
 	{"services/platform/paging", "services/platform/schema"},
 	{"services/platform/lookup", "services/platform/schema"},
+	{"services/platform/issuers", "services/platform/schema"},
 	{"services/transfer/restore/plan", "services/platform/schema"},
+	{"services/accounts/users", "services/accounts/access"},
 	{"testnet/..."},
 }
 

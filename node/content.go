@@ -54,7 +54,7 @@ func (n *Node) buildContent(a accountParts) contentParts {
 		PublicURL: n.cfg.PublicURL, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
 		HandleDomain: func() string { return a.foreign.Known().HandleDomain },
 		Watermarks:   n.store.Watermarks(), PartitionOf: n.partitionOf,
-		Steady: n.store.Steady, AlertAutoDelete: a.users.AlertAutoDelete, Version: n.version,
+		Steady: n.store.Steady, AlertAutoDelete: a.users.AlertAutoDelete, Version: n.version, Secrets: n.secrets,
 	})
 	n.schedule(c.posts.ClosePolls(), c.posts.CompleteMentions(), c.posts.EndUndone())
 	c.media = n.startMedia(a.purges, c.remote)

@@ -69,7 +69,11 @@ func (n *Node) apiConfig(s integrationParts, b backupParts, d discoveryParts) ht
 	return httpapi.Config{
 		// Accounts.
 		Users: s.users, Security: s.users, Passkeys: s.users, SignOn: s.signOn, Apps: s.oauth, Graph: s.graph,
-		AccessList: access.Service{Rows: n.store, EnableAutoDelete: s.posts.EnableAutoDelete}, Foreign: s.foreign,
+		Foreign: s.foreign,
+		AccessList: access.Service{
+			Issuers: n.policy.Issuers(), Now: n.deps.Now, Version: n.version,
+			EnableAutoDelete: s.posts.EnableAutoDelete, EnableInvite: s.moderation.EnableInvite,
+		},
 
 		// Content.
 		Posts: s.posts, Publishing: s.publishing, Previews: s.previews, Media: s.media, Signer: s.signer,

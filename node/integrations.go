@@ -34,7 +34,7 @@ func (n *Node) buildIntegrations(c communityParts) (i integrationParts, err erro
 		Rows: n.store, Users: c.users, Posts: c.posts, Graph: c.graph, Lists: c.lists, Filters: c.filters,
 		Media: c.media, Notifications: c.inbox, Jobs: n.jobs, Now: n.deps.Now,
 		Limit: publishing.NewLimit(n.cfg.PostsPerMinute), Federation: c.federation, Dir: n.deps.Uploads,
-		Pace: n.store.Pace,
+		Pace: n.store.Pace, Secrets: n.secrets,
 	}
 	i.scheduler = n.startOwnJobs(c, i.archives)
 	i.publishing = &publishing.Service{

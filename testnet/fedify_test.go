@@ -399,7 +399,7 @@ func (s *fedifyStory) accountDeletions() {
 	s.becomes("cal's profile", doc{"status": http.StatusNotFound}, func() any {
 		return s.described(s.ada.Account(s.t.Context(), s.cal.id))
 	})
-	s.ok(s.ada.DeleteUser(s.t.Context(), s.me.ID))
+	s.ok(s.ada.DeleteUser(s.t.Context(), s.me.ID, "a long password"))
 	s.receives(doc{"type": "Delete", "actor": s.adaURI, "object": s.adaURI})
 	s.finds(s.fay, s.adaURI, doc{"type": nil})
 }

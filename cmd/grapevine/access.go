@@ -14,7 +14,7 @@ import (
 // accessVerbs list and enable what can read or act for one account without a login.
 type accessVerbs struct {
 	List   accessVerb       `cmd:"" default:"withargs" help:"List the account's address, webhooks, keys, tokens, scheduled posts and deletion rule."`
-	Enable enableAccessVerb `cmd:"" help:"Enable what a password reset has disabled."`
+	Enable enableAccessVerb `cmd:"" help:"Enable what has ended with a login or the password."`
 }
 
 type accessVerb struct {
@@ -23,7 +23,7 @@ type accessVerb struct {
 
 // Help implements kong.HelpProvider.
 func (accessVerb) Help() string {
-	return `A password reset disables these until the account's owner enables them again.
+	return `A new password or a logout everywhere disables most of these, until the account's owner enables them again.
 
   export GRAPEVINE_ACCOUNT_TOKEN=TOKEN
   grapevine access`
@@ -34,7 +34,7 @@ func (v *accessVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	all, err := allAccess(c)
+	all, err := allAccess(c, "")
 	if err != nil {
 		return withAccountAdvice(c, err)
 	}
@@ -48,10 +48,10 @@ func (v *accessVerb) Run(c *console) error {
 	return c.show(all, t)
 }
 
-func allAccess(c *console) ([]social.Access, error) {
+func allAccess(c *console, ending string) ([]social.Access, error) {
 	all := []social.Access{}
 	for pageReq := (social.PageRequest{Limit: social.MaxPage}); ; {
-		page, err := c.client.Access(c.ctx, pageReq)
+		page, err := c.client.Access(c.ctx, ending, pageReq)
 		if all, pageReq.Cursor = append(all, page.Items...), page.Next; err != nil || page.Next == "" {
 			return all, err
 		}
@@ -108,7 +108,7 @@ func (v *enableAccessVerb) confirmIfDeleting(c *console) error {
 	if !strings.HasPrefix(v.ID, string(social.AccessAutoDelete)) {
 		return nil
 	}
-	all, err := allAccess(c)
+	all, err := allAccess(c, "")
 	at := slices.IndexFunc(all, func(a social.Access) bool { return a.ID == v.ID })
 	if err != nil || at < 0 {
 		return err

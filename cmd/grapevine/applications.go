@@ -53,22 +53,28 @@ func (v *applicationsVerb) Run(c *console) error {
 	return c.show(page.Items, t)
 }
 
+// keyReach has the flags that say what an application key may read.
+type keyReach struct {
+	Private    bool `xor:"reach" help:"Also give access to private data, such as direct messages."`
+	PublicOnly bool `xor:"reach" help:"Give access only to public data, which is the default."`
+}
+
 type createApplicationVerb struct {
-	operator   `embed:""`
-	Name       string `arg:"" help:"The name of the application."`
-	PublicOnly bool   `help:"Give access only to public data."`
-	Accounts   bool   `help:"Also let it create accounts for the application, and log them in."`
-	Days       int    `default:"365" help:"How long the key is valid. (${default})"`
+	operator `embed:""`
+	Name     string `arg:"" help:"The name of the application."`
+	keyReach `embed:""`
+	Accounts bool `help:"Also let it create accounts for the application, and log them in."`
+	Days     int  `default:"365" help:"How long the key is valid. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
 func (createApplicationVerb) Help() string {
-	return `The key reads the change feed. With --accounts, the application's server can also log its own users in.
-Keys with the same name reach the same accounts.
+	return `The key reads the public part of the change feed, and all of it with --private. With --accounts, the
+application's server can also log its own users in. Keys with the same name reach the same accounts.
 
-  KEY=$(grapevine applications create warehouse --data /var/lib/grapevine)
-  grapevine applications create website --public-only --days 30 --secret-file secret
-  grapevine applications create runners --accounts --public-only --data /var/lib/grapevine`
+  KEY=$(grapevine applications create warehouse --private --data /var/lib/grapevine)
+  grapevine applications create website --days 30 --secret-file secret
+  grapevine applications create runners --accounts --data /var/lib/grapevine`
 }
 
 func (v *createApplicationVerb) Run(c *console) error {
@@ -80,7 +86,7 @@ func (v *createApplicationVerb) Run(c *console) error {
 		return err
 	}
 	k, err := api.CreateApplicationKey(c.ctx, client.NewApplicationKey{
-		Application: v.Name, PublicOnly: v.PublicOnly, Accounts: v.Accounts, Days: v.Days,
+		Application: v.Name, Private: v.Private, Accounts: v.Accounts, Days: v.Days,
 	})
 	if client.StatusOf(err) == http.StatusUnprocessableEntity {
 		return usage{err}
@@ -100,7 +106,8 @@ type revokeApplicationVerb struct {
 
 // Help implements kong.HelpProvider.
 func (revokeApplicationVerb) Help() string {
-	return `All nodes reject the key from then on, and close the streams that use it. The logins that it made end.
+	return `All nodes reject the key from then on, and close the streams that use it. The logins that it made end,
+and the webhooks, keys and scheduled posts that those have created are disabled.
 
   grapevine applications revoke ID --data /var/lib/grapevine
   grapevine applications revoke --all-of warehouse --data /var/lib/grapevine`
@@ -121,7 +128,7 @@ func (v *revokeApplicationVerb) Run(c *console) error {
 	case strings.HasPrefix(v.Key, "gvapp_"): // a secret, which is not printed
 		which, target = client.KeyRevocation{Key: v.Key}, "the application key that ends in "+short(v.Key)
 	}
-	if err := v.confirm(c, "revoke %s", target); err != nil {
+	if err := v.confirm(c, "revoke %s, and end any logins from that and what they have created", target); err != nil {
 		return err
 	}
 	page, err := api.RevokeApplicationKeys(c.ctx, which)

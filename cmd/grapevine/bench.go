@@ -94,7 +94,7 @@ func newBench(c *console) *bench {
 }
 
 // benchAccount is a test account.
-type benchAccount struct{ id, token, session string }
+type benchAccount struct{ id, password, token, session string }
 
 // prepare uses the given client, which must be able to read readiness, to find the ready nodes. It
 // then creates n accounts that follow one another and have one post each.
@@ -113,12 +113,12 @@ func (b *bench) prepare(asking *client.Client, n int) error {
 		}
 	}
 	for range n {
-		name := "bench_" + strings.ToLower(rand.Text()[:12])
-		made, err := b.c.client.SignUp(b.c.ctx, client.SignUp{Username: name, Password: rand.Text()})
+		name, password := "bench_"+strings.ToLower(rand.Text()[:12]), rand.Text()
+		made, err := b.c.client.SignUp(b.c.ctx, client.SignUp{Username: name, Password: password})
 		if err != nil {
 			return err
 		}
-		b.accounts = append(b.accounts, benchAccount{id: made.ID, token: made.Session.Token})
+		b.accounts = append(b.accounts, benchAccount{id: made.ID, password: password, token: made.Session.Token})
 	}
 	for _, a := range b.accounts {
 		for _, other := range b.accounts {
@@ -232,7 +232,9 @@ func (b *bench) cleanUp(keep bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(b.c.ctx), 30*time.Second)
 	defer cancel()
 	for _, a := range b.accounts {
-		_, err := b.send(ctx, a, func(ctx context.Context, c *client.Client) error { return c.DeleteUser(ctx, a.id) })
+		_, err := b.send(ctx, a, func(ctx context.Context, c *client.Client) error {
+			return c.DeleteUser(ctx, a.id, a.password)
+		})
 		if err != nil && !errors.Is(err, context.Canceled) {
 			fmt.Fprintf(b.c.err, "account %s could not be deleted: %v\n", a.id, err)
 		}

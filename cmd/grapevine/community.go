@@ -29,6 +29,7 @@ type communityVerbs struct {
 	Relays     relayVerbs     `cmd:"" help:"Exchange public posts with many servers through relays."`
 	Invite     inviteVerb     `cmd:"" help:"Create an invitation and print its link."`
 	Uninvite   endRuleVerb    `cmd:"" help:"Revoke an invitation."`
+	Adopt      adoptVerb      `cmd:"" help:"Make an invitation yours, so that it outlasts whoever created it."`
 }
 
 type rulesVerb struct {
@@ -61,7 +62,8 @@ func (v *rulesVerb) Run(c *console) error {
 			t.add(f.Action, excerpt(f.Phrase), f.ID)
 		}
 		for _, i := range invites {
-			t.add("invitation", fmt.Sprintf("%d of %d used, until %s", i.Uses, i.MaxUses, minute(i.ExpiresAt)), i.Code)
+			state := cmp.Or(i.EndedBy.Reason(), "until "+minute(i.ExpiresAt))
+			t.add("invitation", fmt.Sprintf("%d of %d used, %s", i.Uses, i.MaxUses, state), i.Code)
 		}
 		return c.show(map[string]any{"settings": settings, "filters": filters.Items, "invites": invites}, t)
 	})
@@ -347,6 +349,27 @@ func (v *inviteVerb) Run(c *console) error {
 			return err
 		}
 		return c.say(i, linkBase(c, as)+i.URL)
+	})
+}
+
+type adoptVerb struct {
+	staff `embed:""`
+	Code  string `arg:"" help:"Its code, from grapevine community."`
+}
+
+// Help implements kong.HelpProvider.
+func (adoptVerb) Help() string {
+	return `An invitation ends when whoever created it loses the role, or is no longer trusted. This enables it again.
+
+  grapevine community adopt 01JCQ0M3E7ZK6V8B2N5Y4T9XWD --secret-file secret`
+}
+
+func (v *adoptVerb) Run(c *console) error {
+	return v.do(c, func(as *client.Client) error {
+		if err := as.EnableAccess(c.ctx, string(social.AccessInvitation)+"~"+v.Code); err != nil {
+			return err
+		}
+		return c.say(map[string]string{"enabled": v.Code}, "the invitation is yours")
 	})
 }
 

@@ -79,12 +79,14 @@ func minute(at time.Time) string { return at.Local().Format("2006-01-02 15:04") 
 type endLogInVerb struct {
 	owner       `embed:""`
 	destructive `embed:""`
+	keeping     `embed:""`
 	ID          string `arg:"" help:"The id of the login, from grapevine logins."`
 }
 
 // Help implements kong.HelpProvider.
 func (endLogInVerb) Help() string {
-	return `Revokes all of the login's tokens and closes its open streams.
+	return `Revokes all of the login's tokens and closes its open streams. Unless it is the current login, the apps
+that it has authorized end too, and its webhooks, keys and scheduled posts are disabled.
 
   grapevine logins end 01JCQ0M3E7ZK6V8B2N5Y4T9XWD`
 }
@@ -94,10 +96,14 @@ func (v *endLogInVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
+	kept, _, err := v.plan(c, v.ID)
+	if err != nil {
+		return withAccountAdvice(c, err)
+	}
 	if err := v.confirm(c, "revoke login %s", v.ID); err != nil {
 		return err
 	}
-	if err := c.client.EndLogIn(c.ctx, v.ID); err != nil {
+	if err := c.client.EndLogIn(c.ctx, v.ID, idsOf(kept)...); err != nil {
 		return withAccountAdvice(c, err)
 	}
 	return c.say(map[string]string{"ended": v.ID}, "login revoked")
@@ -107,6 +113,8 @@ func (v *endLogInVerb) Run(c *console) error {
 func withAccountAdvice(c *console, err error) error {
 	var p *client.Problem
 	switch {
+	case errors.As(err, new(usage)):
+		return err
 	case !errors.As(err, &p):
 	case p.Status == http.StatusUnauthorized:
 		return &hinted{err, "log in with POST /v1/sessions, and set GRAPEVINE_ACCOUNT_TOKEN to the token"}

@@ -67,7 +67,7 @@ type grammar struct {
 	Announce   announceVerbs      `cmd:"" name:"announcements" help:"Publish, change or remove announcements to all members."`
 	LogIns     logInVerbs         `cmd:"" name:"logins" help:"List or revoke an account's logins."`
 	Posts      ownPostVerbs       `cmd:"" help:"Limit and hide the replies to an account's posts, and delete old posts automatically."`
-	Access     accessVerbs        `cmd:"" help:"List what has access to an account, or enable it after a reset."`
+	Access     accessVerbs        `cmd:"" help:"List what has access to an account, or enable it again."`
 	Keys       keyVerbs           `cmd:"" help:"List, create or revoke an account's S3 access keys."`
 	Jobs       jobVerbs           `cmd:"" help:"List and manage an account's queues and jobs."`
 	Webhooks   webhookVerbs       `cmd:"" help:"Send the public events of all accounts to your own server."`

@@ -82,8 +82,8 @@ type tokenVerb struct {
 	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret."`
 
 	Application string `placeholder:"NAME" help:"Print a key for this application instead, which gives access only to the change feed."`
-	PublicOnly  bool   `help:"Give access only to public data."`
-	Days        int    `default:"365" help:"How long the key is valid. (${default})"`
+	keyReach    `embed:""`
+	Days        int `default:"365" help:"How long the key is valid. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
@@ -98,8 +98,8 @@ API and the console.
 For a program that only reads the change feed, create an application key instead. This works
 offline; grapevine applications lists the key after its first use, and can revoke it.
 
-  grapevine token --application warehouse --secret-file secret
-  grapevine token --application website --public-only --days 30 --secret-file secret`
+  grapevine token --application warehouse --private --secret-file secret
+  grapevine token --application website --days 30 --secret-file secret`
 }
 
 func (v *tokenVerb) Run(c *console) error {
@@ -125,7 +125,7 @@ func (v *tokenVerb) key(secret config.Secret) (string, error) {
 		return "", errors.New("its key must be valid for at least a day")
 	}
 	return changes.NewKeys(secret.Key(changes.KeyPurpose)).Encode(changes.Key{
-		Application: v.Application, Public: v.PublicOnly, Issued: time.Now(), Until: time.Now().AddDate(0, 0, v.Days),
+		Application: v.Application, Public: !v.Private, Issued: time.Now(), Until: time.Now().AddDate(0, 0, v.Days),
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/social"
 )
 
 // revokedAdvice says what to do with a revoked node.
@@ -64,6 +65,7 @@ func (v *secretVerb) Run(c *console) (err error) {
 type rotateVerb struct {
 	operator    `embed:""`
 	destructive `embed:""`
+	keeping     `embed:""`
 
 	Replace       []string      `enum:"logins,api-keys,federation-keys,push-key,certificate,all" placeholder:"KIND" help:"Replace these too: ${enum}. With logins, everyone logs in again."`
 	NewSecretFile string        `placeholder:"FILE" help:"File with the new secret, which is generated if it does not exist. By default, the new secret replaces the one in the secret file."`
@@ -79,8 +81,13 @@ If the command or a node is interrupted, the nodes continue; run it again to fol
   grapevine secret rotate --data /var/lib/grapevine
   grapevine secret rotate --replace logins --data /var/lib/grapevine
 
-Logins, API keys, federation keys, push subscriptions and the certificate are kept unless you replace
-them. Whoever has both the old secret and a node's disk can work them out, so after a theft:
+The application keys, webhooks and invitations that the operator has created end, since a leaked token
+may have. The command lists them first. Name those that you recognize:
+
+  grapevine secret rotate --keep warehouse --data /var/lib/grapevine
+
+Members' logins and API keys, federation keys, push subscriptions and the certificate are kept unless you
+replace them. Whoever has both the old secret and a node's disk can work them out, so after a theft:
 
   grapevine forget web-3 --revoke --data /var/lib/grapevine
   grapevine secret rotate --replace all --data /var/lib/grapevine`
@@ -92,6 +99,8 @@ type rotated struct {
 	Changed       bool   `json:"changed"` // false if the cluster had this secret already
 	SecretFile    string `json:"secret_file"`
 	OldSecretFile string `json:"old_secret_file,omitempty"`
+
+	Ended []social.Access `json:"ended,omitempty"` // what the operator had created, and has not kept
 }
 
 func (v *rotateVerb) Run(c *console) error {
@@ -131,6 +140,10 @@ func (v *rotateVerb) Run(c *console) error {
 			"run the command again where it was begun; `grapevine secret --secret-file FILE` shows its progress",
 		}
 	}
+	kept, ended, err := v.planRotation(c, now, next)
+	if err != nil {
+		return err
+	}
 	if err := v.confirmRotation(c, now, next); err != nil {
 		return err
 	}
@@ -139,11 +152,12 @@ func (v *rotateVerb) Run(c *console) error {
 			return &hinted{fmt.Errorf("saving the new secret: %w", err), "name a file that you can write with --new-secret-file FILE"}
 		}
 	}
-	if _, err := api.RotateSecret(c.ctx, client.NewSecret{Secret: hex.EncodeToString(next[:]), Replace: v.groups()}); err != nil {
+	rotation := client.NewSecret{Secret: hex.EncodeToString(next[:]), Replace: v.groups(), Keep: idsOf(kept)}
+	if _, err := api.RotateSecret(c.ctx, rotation); err != nil {
 		return withSecretAdvice(c, err)
 	}
 	c.client = api.With(client.WithToken(next.OperatorToken()))
-	out := rotated{SecretFile: pending, Changed: now.Rotation != nil || now.ID != next.ID()}
+	out := rotated{SecretFile: pending, Changed: now.Rotation != nil || now.ID != next.ID(), Ended: ended}
 	if out.Secret, err = v.wait(c, pending); err != nil {
 		return err
 	}
@@ -168,6 +182,25 @@ func (v *rotateVerb) groups() (names []string) {
 		}
 	}
 	return names
+}
+
+// planRotation is keeping.plan, unless the rotation has been begun already.
+func (v *rotateVerb) planRotation(
+	c *console, now client.Secret, next config.Secret,
+) (kept, ended []social.Access, err error) {
+	if now.Rotation != nil || now.ID == next.ID() {
+		return nil, nil, nil
+	}
+	kept, ended, err = v.plan(c, social.EndingAll)
+	isKey := func(a social.Access) bool { return a.Kind == social.AccessApplicationKey }
+	switch {
+	case errors.As(err, new(usage)):
+	case err != nil:
+		err = c.withAdvice(err)
+	case slices.ContainsFunc(kept, isKey) && slices.Contains(v.groups(), string(secrets.APIKeys)):
+		err = usage{errors.New("--replace api-keys replaces every application key, so --keep cannot name one")}
+	}
+	return kept, ended, err
 }
 
 // confirmRotation names the nodes that get the new secret, and what else is replaced.
@@ -260,6 +293,8 @@ func (v *rotateVerb) finish(c *console, out rotated, file string, next config.Se
 	}
 	fmt.Fprintf(c.out, "The cluster secret is changed. The new one (%s) is in %s: keep a copy elsewhere, since backups from now on need it.\n", out.ID, out.SecretFile)
 	fmt.Fprintf(c.out, "Earlier backups need the old one%s. Programs that use the operator token need the new token, from `grapevine token --secret-file FILE`.\n", within(out.OldSecretFile))
+	fmt.Fprintln(c.out, "If the token had leaked, also check who has a role, and what `grapevine config` and "+
+		"`grapevine community sso` show.")
 	return nil
 }
 

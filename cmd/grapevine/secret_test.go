@@ -123,3 +123,23 @@ func TestRotateClaimsOnlyWhatItHasDone(t *testing.T) {
 	s.refuses(rotate, "which edge got before being revoked")
 	s.run("rm next && " + rotate + " | grep 'secret is changed'")
 }
+
+func TestARotationNamesWhatTheOperatorHasCreatedAndEndsItUnlessItIsKept(t *testing.T) {
+	s := newManualHost(t)
+	n := s.start("--data web-1 --name web-1")
+	for file, name := range map[string]string{"own": "warehouse", "stolen": "warehouse", "other": "website"} {
+		s.run("grapevine applications create " + name + " -o json --data web-1 > " + file)
+	}
+	member := func(name, file string) string {
+		return `$(sed -n 's/.*"` + name + `": *"\([^"]*\)".*/\1/p' ` + file + `)`
+	}
+	read := func(file string) string {
+		return `curl -fsS -H "Authorization: Bearer ` + member("key", file) + `" '` + n.URL + "/v1/changes?until=now'"
+	}
+	s.refuses("grapevine secret rotate --keep warehouse --data web-1", "names 2 of these")
+	s.refuses("grapevine secret rotate --keep website --replace all --data web-1", "cannot name one")
+	s.run("grapevine secret rotate --keep website --keep " + member("id", "own") + " --data web-1 2> said")
+	s.run("grep -A1 'These end' said | grep " + member("id", "stolen"))
+	s.run(read("own") + " && " + read("other"))
+	s.refuses(read("stolen"), "401")
+}

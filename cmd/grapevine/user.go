@@ -116,7 +116,7 @@ type userVerbs struct {
 	Links     linksVerb      `cmd:"" help:"Show the accounts that share its mailbox or an IP address."`
 	Export    exportUserVerb `cmd:"" help:"Write a suspended or disabled account to standard output, for its owner."`
 	Role      roleVerb       `cmd:"" help:"Make an account an admin, a moderator or a member."`
-	Reset     resetVerb      `cmd:"" help:"Print a password reset code."`
+	Reset     resetVerb      `cmd:"" help:"Email or print a password reset code."`
 	Warn      actionVerb     `cmd:"" help:"Send it a warning."`
 	Silence   actionVerb     `cmd:"" help:"Show its activity only to its followers."`
 	Suspend   actionVerb     `cmd:"" help:"Log it out and hide all its content."`
@@ -232,29 +232,40 @@ func (roleVerb) Help() string {
 }
 
 func (v *roleVerb) Run(c *console) error {
-	return v.show(c, func(as *client.Client) (social.User, error) { return as.SetRole(c.ctx, v.ref(), v.Role) })
+	return v.show(c, func(as *client.Client) (social.User, error) {
+		u, err := as.InspectUser(c.ctx, v.ref())
+		if err == nil && v.Role.Rank() < u.Role.Rank() {
+			err = warnOfInvitations(c, as, u.ID)
+		}
+		if err != nil {
+			return u, err
+		}
+		return as.SetRole(c.ctx, v.ref(), v.Role)
+	})
 }
 
 type resetVerb struct {
 	subject   `embed:""`
 	TwoFactor bool `help:"Using the code also removes the authenticator app and the passkeys."`
+	ShowCode  bool `help:"Print the code although it could be emailed, if that address is lost. Only for the operator."`
 }
 
 // Help implements kong.HelpProvider.
 func (resetVerb) Help() string {
-	return `Verify the user's identity first: anyone who has the code can take over the account.
+	return `The code goes to the account's email address. If that is impossible, an admin or the operator gets it.
+Verify the user's identity before you pass it on: anyone who has the code can take over the account.
 
   grapevine user reset @ada --secret-file secret`
 }
 
 func (v *resetVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
-		code, err := as.GiveResetCode(c.ctx, v.ref(), v.TwoFactor)
+		code, err := as.GiveResetCode(c.ctx, v.ref(), social.StaffReset{TwoFactor: v.TwoFactor, ShowCode: v.ShowCode})
 		if err != nil {
 			return err
 		}
-		if code.Warning != "" && !c.json {
-			fmt.Fprintf(c.err, "Warning: %s.\n", code.Warning)
+		if code.Mailed {
+			return c.say(code, "the code was sent to the account's email address, and works until "+minute(code.ExpiresAt))
 		}
 		if !c.json {
 			fmt.Fprintf(c.err, "Enter this code on the web app's password reset page. It works once, until %s:\n", minute(code.ExpiresAt))

@@ -54,6 +54,8 @@ type UsersPage struct {
 type NewPassword struct {
 	Current string `json:"current_password" minLength:"1" maxLength:"256"`
 	New     string `json:"new_password" minLength:"8" maxLength:"256"`
+
+	Keep []string `json:"keep,omitempty" doc:"The IDs from GET /v1/access?ending=all that are to go on working."`
 }
 
 // Me can be passed as a user ref to mean the client's own account.

@@ -25,6 +25,7 @@ type Rotation struct {
 type NewSecret struct {
 	Secret  string   `json:"secret" pattern:"^[0-9a-fA-F]{64}$" patternDescription:"64 hex digits" doc:"The new secret: 32 random bytes in hex. Save it before you send it."`
 	Replace []string `json:"replace,omitempty" maxItems:"5" enum:"logins,api-keys,federation-keys,push-key,certificate" doc:"The kinds of keys and tokens to replace too. The others are kept."`
+	Keep    []string `json:"keep,omitempty" doc:"The IDs from GET /v1/access?ending=all that are to go on working."`
 }
 
 // Unreadable counts the restored rows that were encrypted with a secret that the cluster does not have.

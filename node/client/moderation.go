@@ -116,10 +116,13 @@ func (c *Client) SetRole(ctx context.Context, ref string, role social.Role) (out
 	return out, c.call(ctx, "PUT", userPath(ref)+"/role", NewRole{Role: role}, &out)
 }
 
-// GiveResetCode returns a code for ResetPassword. With twoFactor, using the code also disables
-// two-factor login.
-func (c *Client) GiveResetCode(ctx context.Context, ref string, twoFactor bool) (out social.ResetCode, err error) {
-	return out, c.call(ctx, "POST", inspectedPath(ref)+"/reset?two_factor="+strconv.FormatBool(twoFactor), nil, &out)
+// GiveResetCode emails a code for ResetPassword to an account or, if that is impossible, returns it.
+func (c *Client) GiveResetCode(ctx context.Context, ref string, how social.StaffReset) (out social.ResetCode, err error) {
+	q := url.Values{"two_factor": {strconv.FormatBool(how.TwoFactor)}}
+	if how.ShowCode {
+		q.Set("show_code", "true")
+	}
+	return out, c.call(ctx, "POST", inspectedPath(ref)+"/reset?"+q.Encode(), nil, &out)
 }
 
 // Settings returns the sign-up policy and the restrictions on new accounts.

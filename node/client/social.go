@@ -52,9 +52,9 @@ func (c *Client) UpdateUser(ctx context.Context, ref string, in UserPatch) (out 
 	return out, c.call(ctx, "PATCH", userPath(ref), in, &out)
 }
 
-// DeleteUser deletes the client's own account.
-func (c *Client) DeleteUser(ctx context.Context, ref string) error {
-	return c.call(ctx, "DELETE", userPath(ref), nil, nil)
+// DeleteUser deletes the client's own account, if the password is right.
+func (c *Client) DeleteUser(ctx context.Context, ref, password string) error {
+	return c.call(ctx, "DELETE", userPath(ref), Proof{Password: password}, nil)
 }
 
 // ErrHeld is returned by Post if the post is held for moderation. Do not send it again.

@@ -270,7 +270,7 @@ func blocksHide(t *testing.T, l *journey) {
 }
 
 func deletionIsComplete(t *testing.T, l *journey) {
-	done(t, l.as(l.ada).DeleteUser(t.Context(), l.ada.id))
+	done(t, l.as(l.ada).DeleteUser(t.Context(), l.ada.id, "a long password"))
 	l.everywhere(t, l.bob, "nothing of ada is left", func(c *client.Client) bool {
 		_, err := c.GetPost(t.Context(), l.post)
 		home, err1 := c.Home(t.Context(), social.PageRequest{})

@@ -262,7 +262,7 @@ func twoNodesCarryOn(t *testing.T, a, b config.Ready, ada, bob *app) {
 }
 
 func deletingAccountRemovesItsData(t *testing.T, a, b config.Ready, ada, bob *app) {
-	if err := ada.at(a).DeleteUser(t.Context(), "@ada"); err != nil {
+	if err := ada.at(a).DeleteUser(t.Context(), "@ada", "a long password"); err != nil {
 		t.Fatal(err)
 	}
 	_, err := ada.at(b).Home(t.Context(), social.PageRequest{})

@@ -68,7 +68,8 @@ var rules = map[string]rule{
 	"changes": {queries: []string{"?after=beginning&until=now"}}, "acknowledge-changes": {body: `{"cursor":"beginning"}`},
 
 	"list-users": {queries: []string{"", "?ids=@ada,@eve,@deleted,@banned,@nobody"}}, "get-user": {},
-	"update-user": {user: others, body: `{"bio":"x"}`}, "delete-user": {user: others}, "dismiss-notice": {user: others, id: "list-ada"},
+	"update-user": {user: others, body: `{"bio":"x"}`}, "delete-user": {user: others, body: `{"password":"x"}`},
+	"dismiss-notice":      {user: others, id: "list-ada"},
 	"sign-up":             {body: `{"username":"ada","password":"a long password"}`},
 	"log-in":              {body: `{"username":"ada","password":"a wrong password"}`},
 	"get-current-session": {}, "list-sessions": {}, "end-session": {id: "list-ada"}, "renew-session": {},

@@ -278,7 +278,7 @@ func (w *world) relate() {
 	w.does(nil, "ada", "POST", "/v1/users/@ada/friends", map[string]string{"friend": "@friend"})
 	w.does(among("ada", "stranger"), "stranger", "POST", "/v1/users/@stranger/friends", map[string]string{"friend": "@ada"})
 	w.postNamed("gone-account").deleted, w.postNamed("gone-account-direct").deleted = true, true
-	w.does(nil, "deleted", "DELETE", "/v1/users/@deleted", nil)
+	w.does(nil, "deleted", "DELETE", "/v1/users/@deleted", simcluster.Proof)
 }
 
 // ban makes an account perform every action that is counted, and the operator suspend it.

@@ -249,7 +249,7 @@ func TestMediaOfAMembersOnlyCommunityNeedsASignatureOrAToken(t *testing.T) {
 func TestTurningMembersOnlyOnEndsWhatVisitorsHaveOpen(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		key := func(public bool) string {
-			return testenv.Must(w.As(simcluster.Operator, 0).CreateApplicationKey(w.T.Context(), client.NewApplicationKey{Application: "site", PublicOnly: public, Days: 1})).Key
+			return testenv.Must(w.As(simcluster.Operator, 0).CreateApplicationKey(w.T.Context(), client.NewApplicationKey{Application: "site", Private: !public, Days: 1})).Key
 		}
 		public, full := key(true), key(false)
 		var open sync.WaitGroup

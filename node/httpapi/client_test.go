@@ -105,7 +105,7 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			return got(err, len(users) == 1 && slices.Equal(w.refs, []string{aliceID, postID}))
 		},
 		"UpdateUser": func() error { u, err := c.UpdateUser(ctx, aliceID, client.UserPatch{}); return got(err, u == alice) },
-		"DeleteUser": func() error { return c.DeleteUser(ctx, aliceID) },
+		"DeleteUser": func() error { return c.DeleteUser(ctx, aliceID, "a long password") },
 		"Account": func() error {
 			a, err := c.Account(ctx, "@alice")
 			return got(err, a.ID == aliceID && a.Followers == 2 && len(a.Notices) == 1 && a.Notices[0].OldUsername == "alice")
@@ -521,7 +521,7 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			return got(c.With(client.WithToken(opToken)).Acknowledge(ctx, "a b", "C"), w.refs[0] == "a b" && w.changeFilter.Types[0] == "C")
 		},
 		"Access": func() error {
-			all, err := c.Access(ctx, social.PageRequest{})
+			all, err := c.Access(ctx, "", social.PageRequest{})
 			return got(err, len(all.Items) == 1)
 		},
 		"EnableAccess": func() error { return c.EnableAccess(ctx, "email") },

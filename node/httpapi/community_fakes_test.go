@@ -155,7 +155,9 @@ func (f fakeModeration) User(ctx context.Context, who social.Identity, ref strin
 func (f fakeModeration) SetRole(ctx context.Context, who social.Identity, ref string, role social.Role) (social.User, error) {
 	return alice, f.recordRefs(ref).write(ctx, who)
 }
-func (f fakeModeration) Reset(ctx context.Context, who social.Identity, ref string, unlock bool) (social.ResetCode, error) {
+func (f fakeModeration) Reset(
+	ctx context.Context, who social.Identity, ref string, _ social.StaffReset,
+) (social.ResetCode, error) {
 	return social.ResetCode{}, f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeModeration) Settings(ctx context.Context) (social.Settings, error) {

@@ -47,7 +47,7 @@ func TestARequestCarriesItsOptionsToTheStore(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	for query, want := range map[string]int{"": store.Default, "?durability=1": 1, "?durability=2": 2, "?durability=3": 3, "?durability=all": store.All} {
-		if rec := send(a, "DELETE", "/v1/users/@alice"+query, "", asAlice...); rec.Code != 204 || w.req.Durability != want {
+		if rec := send(a, "DELETE", "/v1/sessions"+query, "", asAlice...); rec.Code != 204 || w.req.Durability != want {
 			t.Errorf("%q: status %d, durability %d, want %d", query, rec.Code, w.req.Durability, want)
 		}
 	}

@@ -102,8 +102,8 @@ func (f fakeUsers) LogIns(ctx context.Context, who social.Identity, pageReq soci
 func (f fakeUsers) Renew(ctx context.Context, who social.Identity, device string) (string, time.Time, error) {
 	return aliceToken, login.ExpiresAt, f.recordRefs(device).do(ctx, who, social.PageRequest{})
 }
-func (f fakeUsers) EndLogIn(ctx context.Context, who social.Identity, id string) error {
-	return f.recordRefs(id).write(ctx, who)
+func (f fakeUsers) EndLogIn(ctx context.Context, who social.Identity, id string, keep ...string) error {
+	return f.recordRefs(append([]string{id}, keep...)...).write(ctx, who)
 }
 func (f fakeUsers) LogOut(ctx context.Context, who social.Identity) error { return f.write(ctx, who) }
 func (f fakeUsers) Authenticate(_ context.Context, token string) (social.Identity, error) {
@@ -130,11 +130,11 @@ func (f fakeUsers) List(ctx context.Context, pageReq social.PageRequest) (social
 func (f fakeUsers) GetMany(ctx context.Context, ids []string) ([]social.User, error) {
 	return []social.User{alice}, f.recordRefs(ids...).do(ctx, social.Identity{}, social.PageRequest{})
 }
-func (f fakeUsers) SetPassword(ctx context.Context, who social.Identity, ref, current, next string) error {
+func (f fakeUsers) SetPassword(ctx context.Context, who social.Identity, ref, _, _ string, _ ...string) error {
 	return f.recordRefs(ref).write(ctx, who)
 }
-func (f fakeUsers) LogOutEverywhere(ctx context.Context, who social.Identity) error {
-	return f.write(ctx, who)
+func (f fakeUsers) LogOutEverywhere(ctx context.Context, who social.Identity, keep ...string) error {
+	return f.recordRefs(keep...).write(ctx, who)
 }
 func (f fakeUsers) Notices(context.Context, social.Identity) ([]social.Notice, error) {
 	return []social.Notice{{ID: postID, Kind: social.NoticeRenamed, At: madeAt, OldUsername: "alice", NewUsername: "alice_0"}}, nil
@@ -424,7 +424,9 @@ func (f fakeCluster) StartEmpty(ctx context.Context) (client.Loss, error) {
 func (f fakeCluster) Status() client.Secret {
 	return client.Secret{ID: "0123abcd", Earlier: []string{}, Revoked: []string{}}
 }
-func (f fakeCluster) Rotate(ctx context.Context, _ secrets.Secret, _ []secrets.Group) (client.Secret, error) {
+func (f fakeCluster) Rotate(
+	ctx context.Context, _ secrets.Secret, _ []secrets.Group, _ ...string,
+) (client.Secret, error) {
 	return f.Status(), f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Finalize(ctx context.Context) (client.Upgrade, error) {

@@ -32,7 +32,7 @@ type Moderation interface {
 	Members(ctx context.Context, who social.Identity, q social.MemberQuery, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error)
 	User(ctx context.Context, who social.Identity, ref string) (social.User, error)
 	SetRole(ctx context.Context, who social.Identity, ref string, role social.Role) (social.User, error)
-	Reset(ctx context.Context, who social.Identity, ref string, unlock bool) (social.ResetCode, error)
+	Reset(ctx context.Context, who social.Identity, ref string, how social.StaffReset) (social.ResetCode, error)
 
 	Settings(ctx context.Context) (social.Settings, error)
 	Configure(ctx context.Context, who social.Identity, in social.SettingsPatch) (social.Settings, error)
@@ -133,12 +133,15 @@ func (a *api) reportRoutes() {
 			}
 			return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), u.ID, social.PostFilter{}, in.pageRequest()))
 		})
-	register(a, accountOrOperator, moderationOp("give-reset-code", http.MethodPost, "users/{user}/reset", "Create a password reset code for an account, valid for a day"),
+	register(a, accountOrOperator, moderationOp("give-reset-code", http.MethodPost, "users/{user}/reset",
+		"Email a password reset code to an account or, if that is impossible, show it to an admin"),
 		func(ctx context.Context, in *struct {
 			UserInput
 			TwoFactor bool `query:"two_factor" doc:"Using the code also turns off two-factor authentication. Admins only."`
+			ShowCode  bool `query:"show_code" doc:"Show the code although it could be emailed. The operator only."`
 		}) (*bodyReply[social.ResetCode], error) {
-			return with(a.Moderation.Reset(ctx, viewer(ctx), in.User, in.TwoFactor))
+			how := social.StaffReset{TwoFactor: in.TwoFactor, ShowCode: in.ShowCode}
+			return with(a.Moderation.Reset(ctx, viewer(ctx), in.User, how))
 		})
 	register(a, accountOrOperator.scoped("admin:write"), huma.Operation{
 		OperationID: "set-role", Method: http.MethodPut, Path: "/v1/users/{user}/role", Tags: tags, Summary: "Set an account's role (admins and the operator)",

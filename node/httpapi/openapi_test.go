@@ -189,6 +189,7 @@ var bodies = map[string]any{
 	"export-suspended":             social.Credentials{Username: "alice", Password: "correct horse"},
 	"get-passkey-options":          apitypes.Proof{Password: "correct horse"},
 	"remove-passkey":               apitypes.Proof{Password: "correct horse"},
+	"delete-user":                  apitypes.Proof{Password: "correct horse"},
 	"confirm-deletion":             apitypes.Proof{Password: "correct horse"},
 	"unlink-sso":                   apitypes.Proof{Password: "correct horse"},
 	"add-passkey":                  map[string]any{"name": "Laptop", "credential": struct{}{}},

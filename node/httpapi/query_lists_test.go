@@ -20,6 +20,7 @@ var listSamples = map[string][3]string{
 	"ids": {"a", "b", "c"}, "kinds": {"like", "mention", "follow"}, "partitions": {"1", "2", "3"},
 	"channels": {"public", "tag:a", "tag:b"}, "types": {"post", "user", "like"},
 	"add": {"1", "2", "3:x"}, "remove": {"a", "b", "c"}, "weight": {"a:1", "b:2", "c:3"}, "zone": {"a:x", "b:y", "c:"},
+	"keep": {"webhook~a", "webhook~b", "webhook~c"},
 }
 
 // typeRecorder is a fakeLive that records the types of events.
@@ -89,7 +90,7 @@ func TestEveryListInAQueryMayHaveCommasOrBeRepeated(t *testing.T) {
 			"LIST=ONE,TWO,THREE", "LIST=ONE%2CTWO%2CTHREE", "LIST=ONE&LIST=TWO&LIST=THREE",
 			"LIST=ONE,TWO&LIST=THREE", "LIST=ONE&other=1&LIST=TWO,THREE", "LIST=&LIST=ONE,TWO&LIST=THREE&LIST",
 		} {
-			if status, got := ask(fill(form)); status != http.StatusOK || got != want {
+			if status, got := ask(fill(form)); status >= http.StatusMultipleChoices || got != want {
 				t.Errorf("%s: %d %s, want %s", fill(form), status, got, want)
 			}
 		}

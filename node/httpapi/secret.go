@@ -14,7 +14,7 @@ import (
 // Rotation changes the cluster secret.
 type Rotation interface {
 	Status() apitypes.Secret
-	Rotate(ctx context.Context, secret secrets.Secret, replace []secrets.Group) (apitypes.Secret, error)
+	Rotate(ctx context.Context, secret secrets.Secret, replace []secrets.Group, spare ...string) (apitypes.Secret, error)
 }
 
 type secretReply struct{ Body apitypes.Secret }
@@ -45,7 +45,8 @@ func (a *api) secretRoutes() {
 	register(a, operator, huma.Operation{
 		OperationID: "rotate-secret", Method: http.MethodPost, Path: "/v1/cluster/secret/rotate", Tags: tags,
 		Summary: "Change the cluster secret",
-		Description: "The nodes finish it by themselves; from now on, send the operator token of the new secret. Repeating the request " +
+		Description: "It ends the application keys, webhooks and invitations that the operator has created, apart from `keep`. " +
+			"The nodes finish it by themselves; from now on, send the operator token of the new secret. Repeating the request " +
 			"adds the nodes that have joined since. 409 while a node is down, or another rotation is under way.",
 
 		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusConflict},
@@ -56,7 +57,11 @@ func (a *api) secretRoutes() {
 		for _, name := range in.Body.Replace {
 			replace = append(replace, secrets.Group(name))
 		}
-		status, err := a.Rotation.Rotate(ctx, secret, replace)
+		spare, err := a.AccessList.Spare(ctx, in.Body.Keep)
+		if err != nil {
+			return nil, err
+		}
+		status, err := a.Rotation.Rotate(ctx, secret, replace, spare...)
 		return &secretReply{status}, err
 	})
 }

@@ -20,7 +20,7 @@ type Users interface {
 	// Renew returns another token for the same login. If the login has no device name, it gets
 	// device.
 	Renew(ctx context.Context, who social.Identity, device string) (token string, expires time.Time, err error)
-	EndLogIn(ctx context.Context, who social.Identity, id string) error
+	EndLogIn(ctx context.Context, who social.Identity, id string, keep ...string) error
 	LogOut(ctx context.Context, who social.Identity) error
 	Authenticate(ctx context.Context, token string) (social.Identity, error)
 	Get(ctx context.Context, ref string) (social.User, error)
@@ -33,8 +33,8 @@ type Users interface {
 	List(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error)
 	// GetMany returns the users with the given ids, in order, omitting those that do not exist.
 	GetMany(ctx context.Context, ids []string) ([]social.User, error)
-	SetPassword(ctx context.Context, who social.Identity, ref, current, next string) error
-	LogOutEverywhere(ctx context.Context, who social.Identity) error
+	SetPassword(ctx context.Context, who social.Identity, ref, current, next string, keep ...string) error
+	LogOutEverywhere(ctx context.Context, who social.Identity, keep ...string) error
 	Notices(ctx context.Context, who social.Identity) ([]social.Notice, error)
 	MutedWords(ctx context.Context, who social.Identity, ref string) ([]string, error)
 	MuteWords(ctx context.Context, who social.Identity, ref string, words []string) error

@@ -61,14 +61,20 @@ func (a *api) sessionRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "end-session", Method: http.MethodDelete, Path: "/v1/sessions/{id}", Tags: tags,
 		Summary: "Revoke one of your logins", DefaultStatus: http.StatusNoContent,
-	}, func(ctx context.Context, in *LogInInput) (*struct{}, error) {
-		return nil, a.Users.EndLogIn(ctx, viewer(ctx), in.ID)
+		Description: "Unless it is the current one, the apps that it has authorized end too, and what " +
+			"GET /v1/access?ending=ID lists.",
+	}, func(ctx context.Context, in *struct {
+		LogInInput
+		Keeping
+	}) (*struct{}, error) {
+		return nil, a.Users.EndLogIn(ctx, viewer(ctx), in.ID, in.Keep...)
 	})
 	register(a, account, huma.Operation{
 		OperationID: "log-out-everywhere", Method: http.MethodDelete, Path: "/v1/sessions", Tags: tags,
 		Summary: "Log out everywhere: revoke all your tokens", DefaultStatus: http.StatusNoContent,
-	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
-		return nil, a.Users.LogOutEverywhere(ctx, viewer(ctx))
+		Description: "It also disables what GET /v1/access?ending=all lists, such as webhooks and keys.",
+	}, func(ctx context.Context, in *Keeping) (*struct{}, error) {
+		return nil, a.Users.LogOutEverywhere(ctx, viewer(ctx), in.Keep...)
 	})
 	register(a, account.scoped(anyScope), huma.Operation{
 		OperationID: "log-out", Method: http.MethodDelete, Path: "/v1/sessions/current", Tags: tags,

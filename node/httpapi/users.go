@@ -60,18 +60,16 @@ func (a *api) userRoutes() {
 	}) (*struct{}, error) {
 		return nil, a.Users.Dismiss(ctx, viewer(ctx), in.User, in.ID)
 	})
-	register(a, account, huma.Operation{
-		OperationID: "delete-user", Method: http.MethodDelete, Path: "/v1/users/{user}", Tags: tags,
-		Summary: "Delete your account", DefaultStatus: http.StatusNoContent,
-	}, func(ctx context.Context, in *UserInput) (*struct{}, error) {
-		return nil, a.Users.Delete(ctx, viewer(ctx), in.User)
-	})
-	register(a, account.with(slow), huma.Operation{
-		OperationID: "confirm-deletion", Method: http.MethodPost, Path: "/v1/users/{user}/deletion", Tags: tags,
-		Summary: "Delete your account, if the password is right", DefaultStatus: http.StatusNoContent, Errors: []int{http.StatusForbidden},
-	}, func(ctx context.Context, in *ProofInput) (*struct{}, error) {
-		return nil, a.Users.ConfirmDeletion(ctx, viewer(ctx), in.User, in.Body.Password)
-	})
+	for _, op := range []huma.Operation{
+		{OperationID: "delete-user", Method: http.MethodDelete, Path: "/v1/users/{user}"},
+		{OperationID: "confirm-deletion", Method: http.MethodPost, Path: "/v1/users/{user}/deletion"},
+	} {
+		op.Summary, op.Tags = "Delete your account, if the password is right", tags
+		op.DefaultStatus, op.Errors = http.StatusNoContent, []int{http.StatusForbidden}
+		register(a, account.with(slow), op, func(ctx context.Context, in *ProofInput) (*struct{}, error) {
+			return nil, a.Users.ConfirmDeletion(ctx, viewer(ctx), in.User, in.Body.Password)
+		})
+	}
 }
 
 // maxIDs is the maximum number of account ids in a request.
@@ -168,5 +166,5 @@ func (a *api) setPassword(ctx context.Context, in *struct {
 	UserInput
 	Body apitypes.NewPassword
 }) (*struct{}, error) {
-	return nil, a.Users.SetPassword(ctx, viewer(ctx), in.User, in.Body.Current, in.Body.New)
+	return nil, a.Users.SetPassword(ctx, viewer(ctx), in.User, in.Body.Current, in.Body.New, in.Body.Keep...)
 }

@@ -91,7 +91,7 @@ func (x *exchange) admitKey(ctx context.Context) error {
 	err := x.AdmitVisitor(ctx)
 	if errors.Is(err, social.ErrMembersOnly) {
 		return social.Errorf(social.Unauthenticated,
-			"this community is for members only, and the key is for public data; create a key without --public-only").
+			"this community is for members only, and the key is for public data; create a key with --private").
 			WithCode(social.CodeMembersOnly)
 	}
 	return err

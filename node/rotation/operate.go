@@ -18,7 +18,10 @@ import (
 const maxSecrets = 500
 
 // Rotate begins to change the cluster secret. Repeating it adds the nodes that have joined since.
-func (k *Keeper) Rotate(_ context.Context, secret secrets.Secret, replace []secrets.Group) (apitypes.Secret, error) {
+// It ends what the operator token has created, apart from the IDs in spare.
+func (k *Keeper) Rotate(
+	_ context.Context, secret secrets.Secret, replace []secrets.Group, spare ...string,
+) (apitypes.Secret, error) {
 	view := k.cluster.View()
 	if view == nil {
 		return apitypes.Secret{}, store.ErrUnavailable
@@ -33,6 +36,8 @@ func (k *Keeper) Rotate(_ context.Context, secret secrets.Secret, replace []secr
 		switch at := s.index(secret); {
 		case at > 0 && slices.ContainsFunc(replace, func(g secrets.Group) bool { return !slices.Contains(s.History[at].Replaces, g) }):
 			return s, social.Errorf(social.Conflict, "the rotation to this secret was begun without replacing all of that; once it has finished, rotate to another secret")
+		case at > 0 && slices.ContainsFunc(spare, func(id string) bool { return !slices.Contains(s.History[at].Spares, id) }):
+			return s, social.Errorf(social.Conflict, "the rotation to this secret was begun without keeping all of that")
 		case at == len(s.History)-1 && s.Phase == announced:
 			return s.with(listed, peers...), nil
 		case at == len(s.History)-1 && at > 0:
@@ -46,7 +51,8 @@ func (k *Keeper) Rotate(_ context.Context, secret secrets.Secret, replace []secr
 		case len(s.History) >= maxSecrets:
 			return s, social.Errorf(social.Conflict, "the cluster has reached the limit of %d secrets", maxSecrets)
 		}
-		next := secrets.Generation{Secret: secret, Since: k.cluster.Now().UTC(), Replaces: replace}
+		next := secrets.Generation{Secret: secret, Since: k.cluster.Now().UTC(), Spares: spare}
+		next.Replaces = append(slices.Clip(replace), secrets.OfOperator)
 		return state{History: append(slices.Clip(s.History), next), Phase: announced, Revoked: s.Revoked}.with(listed, append(storing, peers...)...), nil
 	})
 	return k.Status(), err
@@ -86,8 +92,9 @@ func (k *Keeper) Status() apitypes.Secret {
 		}
 	}
 	if awaited := k.awaited(s); s.Phase != done || len(awaited) > 0 {
+		chosen := slices.DeleteFunc(texts(s.latest().Replaces), func(g string) bool { return g == string(secrets.OfOperator) })
 		out.Rotation = &apitypes.Rotation{
-			To: s.latest().Secret.ID(), Phase: s.Phase.String(), Replaces: texts(s.latest().Replaces),
+			To: s.latest().Secret.ID(), Phase: s.Phase.String(), Replaces: chosen,
 			Nodes: texts(slices.Sorted(maps.Keys(s.Nodes))), Waiting: texts(awaited),
 		}
 	}

@@ -14,17 +14,17 @@ import (
 	"grapevine/testnet/testenv"
 )
 
-// resetPassword recovers ada's account with a moderator's code, and logs her in.
+// resetPassword recovers ada's account with the operator's code, and logs her in.
 func resetPassword(w *simcluster.Simulation, node int) {
 	ctx := w.T.Context()
-	w.Succeeds(w.As(simcluster.Visitor, node).ResetPassword(ctx, testenv.Must(w.As("mia", node).GiveResetCode(ctx, "@ada", false)).Code, simcluster.Password))
+	w.Succeeds(w.As(simcluster.Visitor, node).ResetPassword(ctx, testenv.Must(w.As(simcluster.Operator, node).GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true})).Code, simcluster.Password))
 	w.Tokens["ada"] = testenv.Must(w.OpenSession(node, "ada", simcluster.Password)).Token
 }
 
 // accessOf reads ada's list one entry at a time.
 func accessOf(w *simcluster.Simulation) (all []social.Access, states []string) {
 	for pageReq := (social.PageRequest{Limit: 1}); ; {
-		page := testenv.Must(w.As("ada", 0).Access(w.T.Context(), pageReq))
+		page := testenv.Must(w.As("ada", 0).Access(w.T.Context(), "", pageReq))
 		for _, a := range page.Items {
 			all, states = append(all, a), append(states, fmt.Sprint(a.Kind, ":", a.Enabled))
 		}
@@ -141,7 +141,7 @@ func TestEveryChangeOfCredentialsIsMailedToThePreviousAddress(t *testing.T) {
 		w.Refused(403, "")(w.As("ada", 0).SetPassword(ctx, client.Me, client.NewPassword{Current: "a wrong password", New: simcluster.Password}))
 		w.Succeeds(w.As("ada", 0).SetPassword(ctx, client.Me, client.NewPassword{Current: simcluster.Password, New: "another password"}))
 		told("new@example.org", "password was changed")
-		code := testenv.Must(w.As("mia", 0).GiveResetCode(ctx, "@ada", false)).Code
+		code := testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true})).Code
 		told("new@example.org", "A moderator has created a link")
 		w.Succeeds(w.As(simcluster.Visitor, 0).ResetPassword(ctx, code, simcluster.Password))
 		told("new@example.org", "password was reset")
@@ -174,5 +174,67 @@ func TestAutomaticDeletionIsAnnouncedListedAndEndedByAReset(t *testing.T) {
 		w.Equal("true", strings.Contains(fmt.Sprint(w.Mailed()), "Automatic deletion"))
 		time.Sleep(3 * time.Minute)
 		w.Refused(404, "")(w.As("bob", 0).GetPost(ctx, post))
+	})
+}
+
+func TestStaffGetAResetCodeOnlyIfItCannotGoToTheMember(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx, mia, admin := w.T.Context(), w.As("mia", 0), w.As("bob", 0)
+		w.Succeeds(w.Operator().SetRole(ctx, "@bob", social.RoleAdmin))
+		w.Refused(403, "only an admin")(mia.GiveResetCode(ctx, "@ada", social.StaffReset{}))
+		w.Equal("true", testenv.Must(admin.GiveResetCode(ctx, "@ada", social.StaffReset{})).Code != "")
+		w.Equal("1", len(testenv.Must(w.As("ada", 0).Account(ctx, client.Me)).Notices))
+
+		setAddress(w, "ada@example.org")
+		for _, staff := range []*client.Client{w.Operator(), admin, mia} {
+			given := testenv.Must(staff.GiveResetCode(ctx, "@ada", social.StaffReset{}))
+			w.Equal("true true", given.Mailed, given.Code+given.URL == "")
+		}
+		w.Refused(403, "by email")(admin.GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true}))
+		mailed := w.Mailed()
+		w.Equal("3 ada@example.org", len(mailed), mailed[0].To)
+
+		w.Succeeds(mia.GiveResetCode(ctx, "@ada", social.StaffReset{}))
+		w.Succeeds(w.As(simcluster.Visitor, 0).ResetPassword(ctx, w.Mailed()[0].Code, "another password"))
+	})
+}
+
+func TestATokenAloneDeletesNoAccount(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		w.Equal("422", w.Ask(0, w.Tokens["ada"], "DELETE", "/v1/users/me").Code)
+		w.Refused(403, "password")(w.As("ada", 0).DeleteUser(w.T.Context(), client.Me, "a wrong password"))
+		w.Succeeds(w.As("ada", 0).DeleteUser(w.T.Context(), client.Me, simcluster.Password))
+	})
+}
+
+func TestTheOtherSideOfASplitCannotKeepWhatTheOwnerHasEnded(t *testing.T) {
+	simcluster.WithCommunity(t, 5, func(w *simcluster.Simulation) {
+		ctx := w.T.Context()
+		key := testenv.Must(w.As("ada", 0).CreateAccessKey(ctx, client.NewAccessKey{}))
+		all, _ := accessOf(w)
+		minority, majority := cutOffOneOwner(w)
+		w.Succeeds(w.As("ada", majority).LogOutEverywhere(ctx))
+		later := testenv.Must(w.As("ada", minority).CreateAccessKey(ctx, client.NewAccessKey{}))
+		w.Refused(503, "")(w.As("ada", minority).LogOutEverywhere(ctx, all[0].ID))
+		w.Succeeds(w.As("ada", minority).LogOutEverywhere(ctx))
+		w.Heal()
+		for _, k := range []social.AccessKey{key, later} {
+			_, _, err := w.Nodes[0].Objects().Authenticate(ctx, k.AccessKey)
+			w.Equal("true", social.KindOf(err) == social.NotFound)
+		}
+	})
+}
+
+func TestAnApplicationKeyReadsPrivateDataOnlyIfThatWasAskedFor(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx := w.T.Context()
+		w.Succeeds(w.As("bob", 0).Post(ctx, client.NewPost{Text: "@ada psst", Visibility: social.Direct}))
+		w.Settle()
+		for _, isPrivate := range []bool{false, true} {
+			wanted := client.NewApplicationKey{Application: "warehouse", Private: isPrivate}
+			key := testenv.Must(w.Operator().CreateApplicationKey(ctx, wanted)).Key
+			feed := w.Ask(1, key, "GET", "/v1/changes?after=beginning&direct=true").Body.String()
+			w.Equal(fmt.Sprint(true, isPrivate), strings.Contains(feed, "bob"), strings.Contains(feed, "psst"))
+		}
 	})
 }

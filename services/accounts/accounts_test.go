@@ -307,7 +307,7 @@ func TestDeletedAccountLeavesNoNamesOrNotices(t *testing.T) {
 	simcluster.Sharded.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		ada := s.SignUp(0, "ada")
 		s.Expect(http.StatusOK, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "lovelace"}, nil)
-		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@lovelace", nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@lovelace", simcluster.Proof, nil)
 		for _, name := range []string{"ada", "lovelace"} {
 			expectEverywhere(s, http.StatusNotFound, nil, "GET", "/v1/users/@"+name)
 			s.Eventually(name+" is free", func() error {

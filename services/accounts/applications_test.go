@@ -86,7 +86,7 @@ func (w backend) cutOff(node int) {
 
 // setPassword gives an account a password, by a moderator's reset code.
 func (w backend) setPassword(ref string) {
-	code := testenv.Must(w.Operator().GiveResetCode(w.T.Context(), ref, false)).Code
+	code := testenv.Must(w.Operator().GiveResetCode(w.T.Context(), ref, social.StaffReset{ShowCode: true})).Code
 	w.Succeeds(w.As(simcluster.Visitor, 0).ResetPassword(w.T.Context(), code, simcluster.Password))
 }
 
@@ -297,13 +297,14 @@ func TestRevokingAKeyEndsItsLoginsOnEveryNode(t *testing.T) {
 	})
 }
 
-func TestTheLoginsOfAKeyEndWhenARotationReplacesIt(t *testing.T) {
+func TestTheLoginsOfAKeptKeyEndWhenARotationReplacesIt(t *testing.T) {
 	for replaced, want := range map[string]int{"push-key": 200, "api-keys": 401} {
 		t.Run(replaced, func(t *testing.T) {
 			withBackend(t, func(w backend) {
 				ctx, zoe, next := w.T.Context(), w.session(0, "7", "zoe"), secrets.Secret{9, 9}
 				w.everywhere(200, zoe.Token)
 				rotation := client.NewSecret{Secret: hex.EncodeToString(next[:]), Replace: []string{replaced}}
+				rotation.Keep = []string{"application_key~" + w.key.ID}
 				w.Succeeds(w.Operator().RotateSecret(ctx, rotation))
 				operator := w.holding(next.OperatorToken(), 0)
 				for testenv.Must(operator.Secret(ctx)).Rotation != nil {
@@ -401,7 +402,7 @@ func TestAnApplicationEndsAUsersLoginsAndDeletesTheAccount(t *testing.T) {
 		w.everywhere(401, second.Token)
 		w.everywhere(200, other.Token)
 
-		w.Succeeds(w.holding(next.Token, 0).DeleteUser(ctx, client.Me))
+		w.Succeeds(w.at(0).DeleteApplicationUser(ctx, "7"))
 		w.Settle()
 		w.Equal("zoe", w.session(0, "7", "zoe").User.Username)
 	})
@@ -452,7 +453,7 @@ func TestTheLinkToAnApplicationOutlastsAResetAndSingleSignOn(t *testing.T) {
 		w.Refused(404, "not linked")(w.Operator().IdentityLinkOf(ctx, "@zoe"))
 		w.setPassword("@zoe")
 		w.everywhere(401, zoe.Token)
-		w.Equal("[]", testenv.Must(w.holding(w.session(1, "7", "x").Token, 1).Access(ctx, social.PageRequest{})).Items)
+		w.Equal("[]", testenv.Must(w.holding(w.session(1, "7", "x").Token, 1).Access(ctx, "", social.PageRequest{})).Items)
 		w.Succeeds(c.link("2", "zoe", simcluster.Password))
 		w.Succeeds(w.Operator().RemoveIdentityLink(ctx, "@zoe"))
 		makeOnly(c)

@@ -64,7 +64,7 @@ func TestDeletedAccountLeavesNoRowsOnAnyNode(t *testing.T) {
 		time.Sleep(time.Second)
 		answer := react(s, 1, bob, ada.ID, made[0])
 		time.Sleep(time.Second)
-		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@ada", nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@ada", simcluster.Proof, nil)
 		s.NothingRemains(ada, made, replyRows(bob, answer)...)
 		s.Converge()
 	})
@@ -89,7 +89,7 @@ func deleteDuringSplit(s *simcluster.Simulation, lone int) {
 	s.Net.Partition([]p2p.NodeID{s.Nodes[lone].Name}, []p2p.NodeID{s.Nodes[one].Name, s.Nodes[other].Name})
 	time.Sleep(5 * time.Second)
 	ada.Seen, bob.Seen = "", "" // new sessions, since the old ones list writes on the other side of the split
-	s.Expect(http.StatusNoContent, one, &simcluster.Account{Session: ada.Session}, "DELETE", "/v1/users/@ada", nil, nil)
+	s.Expect(http.StatusNoContent, one, &simcluster.Account{Session: ada.Session}, "DELETE", "/v1/users/@ada", simcluster.Proof, nil)
 	late := interact(s, lone, ada, lone, bob, "wine")
 	spared := replyRows(bob, react(s, lone, bob, ada.ID, made[0]))
 	s.Expect(http.StatusOK, lone, ada, "PATCH", "/v1/users/@ada", map[string]string{"bio": "still here"}, nil)
@@ -123,7 +123,7 @@ func TestPendingDeliveriesAreRemovedWithTheirAccount(t *testing.T) {
 				for i, ada := range leaving {
 					s.Publish(i%2, ada, "for @bob alone", "", social.Direct)
 					time.Sleep(time.Duration(3*i*i) * time.Millisecond)
-					s.Expect(http.StatusNoContent, i/2%2, ada, "DELETE", "/v1/users/me", nil, nil)
+					s.Expect(http.StatusNoContent, i/2%2, ada, "DELETE", "/v1/users/me", simcluster.Proof, nil)
 				}
 				for _, ada := range leaving {
 					s.NothingRemains(ada, nil)

@@ -147,7 +147,7 @@ func TestDeletionsAndBlocksApplyEverywhereOnceAcknowledged(t *testing.T) {
 				hidden("/v1/posts/"+deleted, nil)
 				s.Expect(http.StatusNoContent, through, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
 				hidden("/v1/posts/"+blocked, &simcluster.Account{Session: bob.Session})
-				s.Expect(http.StatusNoContent, through, ada, "DELETE", "/v1/users/@ada", nil, nil)
+				s.Expect(http.StatusNoContent, through, ada, "DELETE", "/v1/users/@ada", simcluster.Proof, nil)
 				hidden("/v1/users/"+ada.ID, nil)
 			})
 		})

@@ -56,6 +56,7 @@ var ways = map[string]way{
 	"POST /v1/suspended/export":                  {lockedOut, named},
 	"POST /v1/suspended/delete":                  {lockedOut, named},
 	"POST /v1/unconfirmed/email":                 {correction, named + `,"email":"new@example.org"`},
+	"DELETE /v1/users/{user}":                    {confirmation, proof},
 	"POST /v1/users/{user}/deletion":             {confirmation, proof},
 	"POST /v1/users/{user}/move":                 {confirmation, proof + `,"to":"@ada@example.org"`},
 	"POST /v1/users/{user}/passkeys/options":     {confirmation, proof},

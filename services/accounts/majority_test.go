@@ -7,6 +7,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/p2p"
+	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
 )
@@ -35,14 +36,14 @@ func cutOffOneOwner(w *simcluster.Simulation) (minority, majority int) {
 func TestAPasswordThatWasReplacedOnTheOtherSideOfASplitChangesNothing(t *testing.T) {
 	simcluster.WithCommunity(t, 5, func(w *simcluster.Simulation) {
 		ctx, old := w.T.Context(), simcluster.Password
-		code := testenv.Must(w.As("mia", 0).GiveResetCode(ctx, "@ada", false)).Code
+		code := testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true})).Code
 		minority, majority := cutOffOneOwner(w)
 		w.Succeeds(w.As("ada", majority).SetPassword(ctx, "me", client.NewPassword{Current: old, New: "the owner's own"}))
 
 		thief, unavailable := w.As("ada", minority), w.Refused(http.StatusServiceUnavailable, "")
 		unavailable(thief.SetPassword(ctx, "me", client.NewPassword{Current: old, New: "the thief's own"}))
 		unavailable(thief.SetEmail(ctx, "thief@example.org", old))
-		unavailable(thief.DeleteUser(ctx, "me"))
+		unavailable(thief.DeleteUser(ctx, "me", old))
 		unavailable(w.As(simcluster.Visitor, minority).ResetPassword(ctx, code, "the thief's own"))
 
 		w.Net.Heal()

@@ -92,7 +92,7 @@ func TestAfterAResetAPasskeyNoLongerReplacesThePassword(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		ctx, visitor := w.T.Context(), w.As(simcluster.Visitor, 0)
 		reset := func(twoFactor bool) {
-			w.Succeeds(visitor.ResetPassword(ctx, testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", twoFactor)).Code, simcluster.Password))
+			w.Succeeds(visitor.ResetPassword(ctx, testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", social.StaffReset{TwoFactor: twoFactor, ShowCode: true})).Code, simcluster.Password))
 		}
 		key, _ := addKey(w, "ada", true)
 		earlier := testenv.Must(useKey(w, key, client.FirstFactor{}))
@@ -115,6 +115,6 @@ func TestStaffCanBeRequiredToHaveASecondFactor(t *testing.T) {
 		_, added := addKey(w, "mia", false)
 		w.Succeeds(mia.AuditLog(ctx, social.PageRequest{}))
 		w.Succeeds(mia.RemovePasskey(ctx, added.ID, simcluster.Password))
-		w.Refused(403, "factor")(mia.GiveResetCode(ctx, "@ada", false))
+		w.Refused(403, "factor")(mia.GiveResetCode(ctx, "@ada", social.StaffReset{}))
 	})
 }

@@ -141,7 +141,7 @@ func TestAResetGivesNobodyElseALinkedAccount(t *testing.T) {
 		w.set(func(p *social.Provider) { p.Only = true })
 		w.Succeeds(w.visitor.AskForReset(ctx, client.LostPassword{Username: "ada"}))
 		w.Equal("0", len(w.Mailed()))
-		code := testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", false)).Code
+		code := testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true})).Code
 		w.Succeeds(w.visitor.ResetPassword(ctx, code, "a new password"))
 		w.Refused(409, "another single sign-on")(w.link("2", "ada", "a new password"))
 		w.Succeeds(w.link("1", "ada", "a new password"))
@@ -460,7 +460,7 @@ func TestARestoreLeavesAPersonsLoginsWithTheNewerAccount(t *testing.T) {
 		operator := client.New("http://"+string(w.Nodes[0].Name), client.WithToken(w.Tokens["operator"]),
 			client.WithHTTPClient(&http.Client{Transport: w}))
 		w.Succeeds(operator.BackUp(ctx, backup, client.BackupOptions{}, nil))
-		w.Succeeds(w.As("ada", 0).DeleteUser(ctx, client.Me))
+		w.Succeeds(w.As("ada", 0).DeleteUser(ctx, client.Me, simcluster.Password))
 		time.Sleep(time.Minute)
 		w.Succeeds(w.signUp(w.signOn("1"), client.ExternalSignUp{Username: "newer"}))
 		choice := client.AccountChoice{Account: "@ada"}

@@ -57,7 +57,7 @@ func TestPasswordResetUsesCodeSentToConfirmedAddress(t *testing.T) {
 		}
 		w.Refused(429, "emails")(w.As(simcluster.Visitor, 2).AskForReset(ctx, client.LostPassword{Username: "nobody"}))
 
-		code = testenv.Must(w.As("mia", 0).GiveResetCode(ctx, "@ada", false)).Code
+		code = testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true})).Code
 		w.SkipTime(25 * time.Hour)
 		noCode(anybody.ResetPassword(ctx, code, "a third password"))
 	})
@@ -101,7 +101,7 @@ func TestSecondFactorIsRequiredAndSingleUse(t *testing.T) {
 		w.Refused(401, "wrong")(logIn(2, recovery[1]))
 
 		for _, unlock := range []bool{false, true} {
-			w.Succeeds(w.As(simcluster.Visitor, 1).ResetPassword(ctx, testenv.Must(w.As(simcluster.Operator, 0).GiveResetCode(ctx, "@eve", unlock)).Code, simcluster.Password))
+			w.Succeeds(w.As(simcluster.Visitor, 1).ResetPassword(ctx, testenv.Must(w.As(simcluster.Operator, 0).GiveResetCode(ctx, "@eve", social.StaffReset{TwoFactor: unlock, ShowCode: true})).Code, simcluster.Password))
 			w.Equal("true", (logIn(2, "") == nil) == unlock)
 		}
 	})

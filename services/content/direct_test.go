@@ -92,7 +92,7 @@ func TestConversationContinuesAfterParticipantIsDeleted(t *testing.T) {
 	simcluster.Scattered.WithCommunity(t, func(w *simcluster.Simulation) {
 		ctx, ada := w.T.Context(), w.As("ada", 0)
 		first := testenv.Must(ada.Post(ctx, simcluster.DirectPost("hello", "@bob", "@mia")))
-		w.Succeeds(w.As("mia", 0).DeleteUser(ctx, client.Me))
+		w.Succeeds(w.As("mia", 0).DeleteUser(ctx, client.Me, simcluster.Password))
 		w.Settle()
 		next := simcluster.DirectPost("still there?", first.Mentions...)
 		w.Refused(422, "there is no account")(ada.Post(ctx, next))

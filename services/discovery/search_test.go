@@ -53,7 +53,7 @@ func TestPostIsSearchableOnAllNodesAndAfterCrash(t *testing.T) {
 		s.Start(1) // with an empty index, which it rebuilds from its rows
 		s.Converge()
 		s.Finds(1, nil, "grape", "a grape for those that are left", "a grape a day")
-		s.Expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/users/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/users/@bob", simcluster.Proof, nil)
 		for i := range 3 {
 			s.Finds(i, nil, "grape")
 		}

@@ -71,7 +71,7 @@ func TestTagsTrendByAuthorCountOnAllNodesAndAfterCrash(t *testing.T) {
 		s.Start(1) // with no counts; it rebuilds them from its rows
 		s.Converge()
 		trending(s, 1, "wine 3 3", "noise 6 1")
-		s.Expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/users/@eve", nil, nil)
+		s.Expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/users/@eve", simcluster.Proof, nil)
 		for i := range 3 {
 			trending(s, i, "wine 2 2")
 		}

@@ -110,7 +110,7 @@ var notImported = map[store.Family][]uint8{
 	schema.FamilyBookmarked: {schema.FieldAttempts},
 	schema.FamilyJob: { // the job is new
 		schema.FieldResult, schema.FieldJobErrors, schema.FieldJobErrorCode, schema.FieldJobProgress,
-		schema.FieldJobOrigin, schema.FieldAuthorized,
+		schema.FieldJobOrigin, schema.FieldAuthorized, schema.FieldIssuer,
 		130, // "post has data", which is no longer written
 	},
 	schema.FamilyJobPlace: {schema.FieldUntil},

@@ -392,7 +392,7 @@ func (s twinStory) blocks() {
 
 func (s twinStory) accountDeletion() {
 	_, his := s.shares(client.NewPost{Text: "goodbye"})
-	s.ok(s.ada.DeleteUser(s.ctx, s.ada.id))
+	s.ok(s.ada.DeleteUser(s.ctx, s.ada.id, testPassword))
 	s.becomes("the status of ada's profile", http.StatusNotFound, func() any {
 		_, err := s.bob.Account(s.ctx, s.ada.abroad)
 		return client.StatusOf(err)

@@ -393,7 +393,7 @@ func (w *inboundWorld) profilesChangeAndDeletedAccountsStayDeleted() {
 
 	w.replies(200, "", inboundGet(inboundBase+"/@bob"))
 	bob := mustValue(w.bob.Account(w.ctx, "@bob")).ID
-	w.Succeeds(w.bob.DeleteUser(w.ctx, client.Me))
+	w.Succeeds(w.bob.DeleteUser(w.ctx, client.Me, testPassword))
 	w.rest()
 	w.replies(410, "deleted", inboundGet(inboundBase+"/ap/users/"+bob))
 }

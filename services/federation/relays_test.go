@@ -207,7 +207,7 @@ func (w *inboundWorld) relaysAreSentOnlyWhatIsPublic() {
 	cy := w.As("cy", 0)
 	actor := inboundBase + "/ap/users/" + mustValue(cy.UpdateUser(w.ctx, client.Me, social.UserPatch{Bio: new("new here")})).ID
 	w.Settle()
-	w.Succeeds(cy.DeleteUser(w.ctx, client.Me))
+	w.Succeeds(cy.DeleteUser(w.ctx, client.Me, testPassword))
 	w.Settle()
 	rest := fmt.Sprintf("Update %s Delete %[1]s Update %s Delete %[2]s]", uri, actor)
 	w.Equal("[Create "+uri+" "+rest, relayed(mastodon))

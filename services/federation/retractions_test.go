@@ -231,7 +231,7 @@ func (w *inboundWorld) aFormerNameLeadsToItsAccount() {
 }
 
 func (w *inboundWorld) aDeletedAccountKeepsItsNames() {
-	w.Succeeds(w.ada.DeleteUser(w.ctx, client.Me))
+	w.Succeeds(w.ada.DeleteUser(w.ctx, client.Me, testPassword))
 	for _, name := range []string{"ada", "lovelace"} {
 		w.staysTaken(name)
 		w.replies(410, "", inboundGet(fingerOf(name)))

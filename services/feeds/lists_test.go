@@ -89,7 +89,7 @@ func TestDeletedAccountLeavesListsAndItsOwnAreDeleted(t *testing.T) {
 		for _, name := range []string{"bob", "eve"} {
 			s.Expect(http.StatusNoContent, 0, ada, "PUT", "/v1/lists/"+list.ID+"/members/@"+name, nil, nil)
 		}
-		s.Expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/users/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/users/@bob", simcluster.Proof, nil)
 		s.Eventually("bob has left the list", func() error {
 			var members simcluster.PostPage
 			s.Expect(http.StatusOK, 2, ada, "GET", "/v1/lists/"+list.ID+"/members", nil, &members)

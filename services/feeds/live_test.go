@@ -170,7 +170,7 @@ func TestLogoutClosesItsStreamsOnEveryNodeAtOnce(t *testing.T) {
 			{"logout", "DELETE", "/v1/sessions/current", nil},
 			{"everywhere", "DELETE", "/v1/sessions", nil},
 			{"password", "PUT", "/v1/users/me/password", map[string]string{"current_password": "a long password", "new_password": "a new password"}},
-			{"deletion", "DELETE", "/v1/users/me", nil},
+			{"deletion", "DELETE", "/v1/users/me", simcluster.Proof},
 		} {
 			who := s.SignUp(0, by.name)
 			var all []*simcluster.Listener

@@ -159,7 +159,7 @@ func TestChannelMessagesAreVisibleOnEveryNode(t *testing.T) {
 		expectMessages(s, bob, "NEWS", "two")
 		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@ada/blocks/@bob", nil, nil)
 		expectMessages(s, ada, "news", "two", "one")
-		s.Expect(http.StatusNoContent, 1, bob, "DELETE", "/v1/users/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 1, bob, "DELETE", "/v1/users/@bob", simcluster.Proof, nil)
 		expectMessages(s, ada, "news", "one")
 	})
 }

@@ -51,7 +51,7 @@ func TestEveryNodesHomeFollowsPostsFollowsAndDeletions(t *testing.T) {
 		s.Expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/posts/"+first, nil, nil)
 		s.Expect(http.StatusNoContent, 2, bob, "DELETE", "/v1/users/@bob/following/@eve", nil, nil)
 		everywhere("to @bob", "own")
-		s.Expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/users/@ada", nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/users/@ada", simcluster.Proof, nil)
 		everywhere("own")
 	})
 }

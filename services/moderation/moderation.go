@@ -4,7 +4,6 @@
 package moderation
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -94,6 +93,13 @@ func (s *Service) staff(ctx context.Context, who social.Identity, least social.R
 	}
 	u, err := s.Users.CheckRole(ctx, who.User, least)
 	return staff{u.ID, u.Username, u.Role.Rank()}, err
+}
+
+// issuerField returns the field that records who as the issuer of something that takes a role.
+func (s *Service) issuerField(ctx context.Context, who social.Identity) (store.FieldValue, error) {
+	by, err := s.Policy.Issuers().Issue(ctx, who)
+	by.IsStaff = true
+	return by.Field(), err
 }
 
 // checkOutranks fails with Forbidden unless by has a higher rank than the account.
@@ -243,10 +249,15 @@ func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, 
 		return u, err
 	}
 	field, listed := schema.Text(schema.FieldRole, string(role)), store.Mutation{Key: schema.Role(u.ID), Op: store.Put}
-	if u.Role = role; role == social.RoleMember {
+	if role == social.RoleMember {
 		field.Value, listed.Op = nil, store.Remove
 	}
-	err = s.commit(ctx, s.entryOn(by, social.ActRole, u, string(role)), schema.Set(schema.User(u.ID), field), listed)
+	ms := []store.Mutation{schema.Set(schema.User(u.ID), field), listed}
+	if role.Rank() < u.Role.Rank() {
+		ms = append(ms, schema.Set(schema.Credential(u.ID), schema.Mark(schema.FieldDemoted, social.EventDemotion)))
+	}
+	u.Role = role
+	err = s.commit(ctx, s.entryOn(by, social.ActRole, u, string(role)), ms...)
 	if err == nil && role != social.RoleMember {
 		s.listStaff(ctx, u.ID)
 	}
@@ -267,25 +278,4 @@ func (s *Service) ForExport(ctx context.Context, who social.Identity, ref string
 		return ctx, social.Identity{}, err
 	}
 	return users.WithOwner(ctx, u.ID), social.Identity{User: u.ID}, nil
-}
-
-// Reset returns a password reset code for an account, and sends its owner a notice. With unlock,
-// the code also disables two-factor login, which requires an admin.
-func (s *Service) Reset(ctx context.Context, who social.Identity, ref string, unlock bool) (social.ResetCode, error) {
-	least, reason := social.RoleModerator, "a password reset code"
-	if unlock {
-		least, reason = social.RoleAdmin, reason+", turning off two-factor authentication"
-	}
-	by, u, err := s.staffAndUser(ctx, who, least, ref)
-	if err == nil {
-		err = cmp.Or(by.checkOutranks(u), s.checkUnrestricted(ctx, by))
-	}
-	if err != nil {
-		return social.ResetCode{}, err
-	}
-	a := s.entryOn(by, social.ActReset, u, reason)
-	if err := s.commit(ctx, a, schema.PutActionNotice(a, "")); err != nil {
-		return social.ResetCode{}, err
-	}
-	return s.Users.ResetCode(ctx, u, unlock)
 }

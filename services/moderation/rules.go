@@ -124,9 +124,18 @@ func (s *Service) Invite(ctx context.Context, who social.Identity, n social.NewI
 	once := txn.Once{Rows: s.Rows, Now: s.Now, User: who.User, Scope: "invite", Key: n.Key}
 	return txn.Perform(ctx, once, s.Policy.Invite, func(remember txn.Remember) (social.Invite, error) {
 		invite := social.Invite{Code: code, URL: "/#/join/" + code, MaxUses: cmp.Or(n.MaxUses, 1), ExpiresAt: expires.UTC()}
-		w := store.Write{Mutations: []store.Mutation{{Key: schema.Invite(code), Op: store.Put, Value: schema.Document(invite)}}}
+		issuer, err := s.issuerField(ctx, who)
+		if err != nil {
+			return invite, err
+		}
+		w := store.Write{Mutations: []store.Mutation{
+			{Key: schema.Invite(code), Op: store.Put, Value: schema.Document(invite), Fields: []store.FieldValue{issuer}},
+		}}
 		if err := remember(&w, code); err != nil {
 			return invite, err
+		}
+		if by != operator {
+			invite.Issuer = by.id
 		}
 		return invite, s.commit(ctx, s.entry(by, social.ActInvite, code, terms(invite)), w.Mutations...)
 	})
@@ -145,6 +154,23 @@ func (s *Service) Invites(ctx context.Context, who social.Identity, pageReq soci
 		return social.Page[social.Invite]{}, store.Coverage{}, err
 	}
 	return s.Policy.Invites(ctx, pageReq)
+}
+
+// EnableInvite makes who the issuer of an invitation, so that it outlasts its former issuer, or works again.
+func (s *Service) EnableInvite(ctx context.Context, who social.Identity, code string) error {
+	by, err := s.staff(ctx, who, social.RoleModerator)
+	if err != nil {
+		return err
+	}
+	invite, err := s.Policy.Invite(ctx, code)
+	if err != nil {
+		return err
+	}
+	issuer, err := s.issuerField(ctx, who)
+	if err != nil {
+		return err
+	}
+	return s.commit(ctx, s.entry(by, social.ActInvite, invite.Code, terms(invite)), schema.Set(schema.Invite(invite.Code), issuer))
 }
 
 // EndInvite deletes an invitation. Accounts that were created with it are unaffected.

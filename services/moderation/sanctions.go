@@ -49,7 +49,8 @@ func (s *Service) sanction(ctx, tx context.Context, a social.Action, m target, k
 			continue
 		}
 		if listed, fields = append(listed, named...), append(fields, kind.Value(left)); kind == schema.Suspension() {
-			ms = append(ms, schema.NextGeneration(a.User, a.CreatedAt)) // lifting it ends logins from the other side of a split
+			// Lifting it ends logins and invitations from the other side of a split.
+			ms = append(ms, schema.NextGeneration(a.User, a.CreatedAt, schema.Mark(schema.FieldDemoted, social.EventSuspension)))
 		}
 	}
 	if a.Action == social.ActSuspend && m.user.Origin != nil {

@@ -86,7 +86,7 @@ type WorkerToken struct {
 	Description string    `json:"description,omitempty"`
 	CreatedAt   time.Time `json:"created_at"`
 	Token       string    `json:"token,omitempty" doc:"Send it as Authorization: Bearer TOKEN. It is shown only when the token is created."`
-	Disabled    bool      `json:"disabled,omitempty" doc:"A password reset has disabled it. See GET /v1/access."`
+	Disabled    bool      `json:"disabled,omitempty" doc:"It has ended with its issuer. See GET /v1/access."`
 }
 
 // WorkerTokenPrefix is the prefix of every worker token, and of no other token.

@@ -371,6 +371,9 @@ type Invite struct {
 	MaxUses   int       `json:"max_uses"`
 	Uses      int       `json:"uses"`
 	ExpiresAt time.Time `json:"expires_at"`
+
+	Issuer  string      `json:"issuer,omitempty" doc:"The account that it ends with. Missing for the operator."`
+	EndedBy AccessEvent `json:"ended_by,omitempty" doc:"The event that has disabled it, such as demotion."`
 }
 
 // Limits of moderation.

@@ -11,7 +11,7 @@ type AccessKey struct {
 	SecretKey   string    `json:"secret_key,omitempty" doc:"Signs requests. Shown only when the key is created."`
 	Description string    `json:"description,omitempty"`
 	CreatedAt   time.Time `json:"created_at"`
-	Disabled    bool      `json:"disabled,omitempty" doc:"A password reset has disabled it. See GET /v1/access."`
+	Disabled    bool      `json:"disabled,omitempty" doc:"It has ended with its issuer. See GET /v1/access."`
 }
 
 // Limits on the object store.

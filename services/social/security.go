@@ -22,10 +22,16 @@ type Enrolment struct {
 
 // ResetCode is a single-use code for setting a new password.
 type ResetCode struct {
-	Code      string    `json:"code"`
-	URL       string    `json:"url" doc:"The path of the password reset page, on any node."`
+	Mailed    bool      `json:"mailed" doc:"Whether it went to the account's email address. It is then not shown."`
+	Code      string    `json:"code,omitempty"`
+	URL       string    `json:"url,omitempty" doc:"The path of the password reset page, on any node."`
 	ExpiresAt time.Time `json:"expires_at"`
-	Warning   string    `json:"warning,omitempty" doc:"Present while a reset would end less than usual."`
+}
+
+// StaffReset says how staff want to reset a password.
+type StaffReset struct {
+	TwoFactor bool // using the code also removes the second factors
+	ShowCode  bool // the code is returned although the account could get it by email
 }
 
 // MailMessage is an e-mail to the owner of an account. Its fields are what templates can use.
@@ -73,7 +79,7 @@ type ApplicationKey struct {
 	Accounts    bool       `json:"accounts,omitempty" doc:"Whether it can log the application's own users in."`
 	CreatedAt   *time.Time `json:"created_at,omitempty" doc:"Missing for keys of earlier releases."`
 	ExpiresAt   time.Time  `json:"expires_at"`
-	Revoked     bool       `json:"revoked" doc:"Whether it was revoked, or the secret that signed it was replaced."`
+	Revoked     bool       `json:"revoked" doc:"Whether it was revoked, or has ended with a rotation of the secret."`
 	SecretID    string     `json:"secret_id,omitempty" doc:"The ID of the secret that signed it, if that is known."`
 	Key         string     `json:"key,omitempty" doc:"The key itself. It is shown only when it is created."`
 }
@@ -81,7 +87,8 @@ type ApplicationKey struct {
 // NewApplicationKey is the input for creating an application key.
 type NewApplicationKey struct {
 	Application string `json:"application" minLength:"1" maxLength:"64" doc:"A name of your choice. Several keys can share it."`
-	PublicOnly  bool   `json:"public_only,omitempty" doc:"Give access only to public data."`
+	Private     bool   `json:"private,omitempty" doc:"Also give access to private data, such as direct messages."`
+	PublicOnly  bool   `json:"public_only,omitempty" doc:"Give access only to public data, which is the default."`
 	Accounts    bool   `json:"accounts,omitempty" doc:"Also let it create accounts for the application, and log them in."`
 	Days        int    `json:"days,omitempty" minimum:"1" maximum:"36500" default:"365" doc:"How long the key is valid."`
 }

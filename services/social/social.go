@@ -48,6 +48,8 @@ type Identity struct {
 	// token has no User.
 	App    string
 	Scopes Scopes
+	// AuthorizedBy is the id of the login that has authorized the app, unless the password has.
+	AuthorizedBy string
 	// Key is set for a login that an application has made for one of its users. The login ends with the key.
 	Key *ApplicationKey
 	// Reviewing is set for a moderator who requests an account's posts or a single post. These are
@@ -78,6 +80,8 @@ type LogIn struct {
 	Current   bool      `json:"current" doc:"Whether this is the login that made the request."`
 
 	App *AuthorizedApp `json:"app,omitempty" doc:"Set for the token of an OAuth app. The device is then the app's name."`
+
+	AuthorizedBy string `json:"authorized_by,omitempty" doc:"The login that authorized the app. Revoking it ends the app."`
 }
 
 // MaxDevice is the maximum length of a device name, in characters.

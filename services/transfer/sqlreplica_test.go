@@ -59,7 +59,7 @@ func TestSQLReplicaMatchesCluster(t *testing.T) {
 			replicate(s, file, i%2, 700*time.Millisecond)
 		}
 		acting.Wait()
-		s.Expect(http.StatusNoContent, 1, people[5], "DELETE", "/v1/users/me", nil, nil)
+		s.Expect(http.StatusNoContent, 1, people[5], "DELETE", "/v1/users/me", simcluster.Proof, nil)
 		s.NothingRemains(people[5], nil)
 		s.Converge()
 		replicate(s, file, 1, 0)

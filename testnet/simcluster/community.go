@@ -21,6 +21,9 @@ const (
 // Password is the password that SignUp and Join give to accounts.
 const Password = "a long password"
 
+// Proof is the body of a request that needs that password.
+var Proof = client.Proof{Password: Password}
+
 // WithCommunity is Layout.WithCommunity for equal nodes.
 func WithCommunity(t *testing.T, nodes int, test func(*Simulation)) {
 	Layout{Nodes: nodes, Copies: 3}.WithCommunity(t, test)

@@ -118,7 +118,7 @@ func moderationTables() []table {
 			`'On report ' || r.report_id || ': ' || r.content as text`, "", (*Migration).moderationNote),
 		{
 			name: "invitations", needs: "invites", keys: `invites`, skips: "that no longer work", excludes: repeats("invites", "code"), build: from((*Migration).invite),
-			query: `select r.id, r.code, r.expires_at, r.max_uses - r.uses as left,
+			query: `select r.id, r.code, r.expires_at, r.max_uses - r.uses as left, {{account "a"}} as account,
 					{{if after 20260319000000}} not exists (select from ` + siteRows("registrations_mode", "open") + `) and not exists (select from user_roles
 						where id in (-99, u.role_id) and permissions & ` + strconv.Itoa(administrator|inviteBypassApproval) + ` <> 0) {{else}} false {{end}} as needs_approval
 				from invites r join users u on u.id = r.user_id join accounts a on a.id = u.account_id
@@ -218,6 +218,7 @@ func (m *Migration) invite(in struct {
 	Code          string
 	Expires       stamp `json:"expires_at"`
 	Left          int
+	Account       accountRef
 	NeedsApproval bool `json:"needs_approval"` // possible since 4.6
 }, r *record,
 ) error {
@@ -227,6 +228,6 @@ func (m *Migration) invite(in struct {
 	code := schema.ForeignInvite(in.Code)
 	r.own(store.Mutation{Key: schema.Invite(code), Op: store.Put, Value: schema.Document(social.Invite{
 		Code: code, URL: "/#/join/" + code, MaxUses: min(cmp.Or(in.Left, maxInviteUses), maxInviteUses), ExpiresAt: cmp.Or(in.Expires.Time, m.began.AddDate(10, 0, 0)),
-	})})
+	}), Fields: []store.FieldValue{schema.Issuer{Account: in.Account.id()}.Field()}})
 	return nil
 }

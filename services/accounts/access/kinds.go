@@ -13,8 +13,8 @@ import (
 	"grapevine/store"
 )
 
-// kind declares the rows of a social.AccessKind. The service that uses them calls lookup.Authorize when it
-// creates one, and schema.IsAuthorized before it honours one.
+// kind declares the rows of a social.AccessKind. The service that uses them records an issuer when it creates one, and
+// asks services/platform/issuers before it honours one.
 type kind struct {
 	name     social.AccessKind
 	family   store.Family
@@ -31,6 +31,19 @@ var kinds = []kind{
 	{name: social.AccessPasskey, family: schema.FamilyPasskey, describe: passkey},
 	{name: social.AccessSingleSignOn, family: schema.FamilyIdentity, describe: identity},
 	{name: social.AccessAutoDelete, family: schema.FamilyAutoDelete, describe: autoDelete},
+	{name: social.AccessInvitation, family: schema.FamilyInvite, describe: invitation},
+	{name: social.AccessApplicationKey, family: schema.FamilyApplicationKey, describe: applicationKey},
+}
+
+// kindsOf returns the kinds that an account, or the operator, can have.
+func kindsOf(user string) []kind {
+	return slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool {
+		if user == social.Operators {
+			return !slices.Contains(
+				[]social.AccessKind{social.AccessWebhook, social.AccessInvitation, social.AccessApplicationKey}, k.name)
+		}
+		return k.name == social.AccessApplicationKey
+	})
 }
 
 // list selects an account's rows of the kind or, for jobs, their places in the queue.
@@ -38,10 +51,22 @@ func (k kind) list(user string) store.Range {
 	if k.family == schema.FamilyJob {
 		return schema.JobPlaces(user, social.PostsQueue, social.JobWaiting, "", false, 0)
 	}
+	r := store.Range{Slot: schema.User(user).Slot, Family: k.family, Prefix: k.prefix(user)}
 	if k.family == schema.FamilyAutoDelete {
-		return store.Range{Slot: schema.User(user).Slot, Family: k.family, Prefix: schema.AutoDelete(user).Sort}
+		r.Prefix = schema.AutoDelete(user).Sort
 	}
-	return store.Range{Slot: schema.User(user).Slot, Family: k.family, Prefix: user}
+	return r
+}
+
+// prefix returns how the keys of an account's rows begin. An invitation is in its first issuer's slot.
+func (k kind) prefix(user string) string {
+	switch k.name {
+	case social.AccessInvitation:
+		return ""
+	case social.AccessApplicationKey:
+		return schema.ApplicationKey(schema.KeyKnown, "").Sort
+	}
+	return user
 }
 
 // isListed reports whether a row stands for any access. A rule that is turned off still has its exceptions.
@@ -51,6 +76,9 @@ func (k kind) isListed(row crdt.Row) bool {
 		return row.Exists() && schema.IsSet(row, schema.FieldEmail)
 	case social.AccessSingleSignOn: // a reset does not disable the link to an application, which no intruder can add
 		return row.Exists() && !schema.IsSet(row, schema.FieldApplication)
+	case social.AccessScheduledPost: // an ID may name any job
+		j, _ := schema.DecodeJob("", row) // a missing or malformed one has no queue
+		return j.Queue == social.PostsQueue
 	case social.AccessAutoDelete:
 		rule, _ := schema.DecodeDocument[social.AutoDelete](row) // a missing or malformed one deletes nothing
 		return rule.Days > 0
@@ -58,30 +86,33 @@ func (k kind) isListed(row crdt.Row) bool {
 	return row.Exists()
 }
 
-func (k kind) isEnabled(row, credential crdt.Row) bool {
-	if k.family == schema.FamilyAutoDelete {
-		return schema.IsAutoDeleteEnabled(row, credential)
-	}
-	isOff := slices.ContainsFunc(k.enable, func(f store.FieldValue) bool { return schema.IsSet(row, f.ID) })
-	return !isOff && schema.IsAuthorized(row, credential)
+// isOff reports whether a row is disabled for another reason than an event.
+func (k kind) isOff(row crdt.Row) bool {
+	return slices.ContainsFunc(k.enable, func(f store.FieldValue) bool { return schema.IsSet(row, f.ID) })
 }
 
 // idSeparator replaces the slashes of a key in an ID, which is a part of a path. No queue has it in its name.
 const idSeparator = "~"
 
 // id returns the ID or cursor for a row: its key, with the kind in place of the account.
-func (k kind) id(row store.Key) string {
-	return string(k.name) + strings.ReplaceAll(strings.TrimPrefix(row.Sort, schema.First(row)), "/", idSeparator)
+func (k kind) id(user string, row store.Key) string {
+	rest := strings.TrimPrefix(strings.TrimPrefix(row.Sort, k.prefix(user)), "/")
+	return strings.TrimSuffix(string(k.name)+idSeparator+strings.ReplaceAll(rest, "/", idSeparator), idSeparator)
 }
 
-// parse returns the index of an ID's kind, or -1, and what follows the account in its key.
-func parse(id string) (_ int, rest string) {
-	name, _, _ := strings.Cut(id, idSeparator)
-	return slices.IndexFunc(kinds, func(k kind) bool { return string(k.name) == name }), strings.ReplaceAll(id[len(name):], idSeparator, "/")
-}
-
-func (k kind) key(user, rest string) store.Key {
-	return store.Key{Slot: schema.User(user).Slot, Family: k.family, Sort: user + rest}
+// parse returns the kind and the row of an ID or cursor.
+func parse(user, id string) (k kind, row store.Key, ok bool) {
+	name, rest, _ := strings.Cut(id, idSeparator)
+	of := kindsOf(user)
+	at := slices.IndexFunc(of, func(k kind) bool { return string(k.name) == name })
+	if at < 0 {
+		return k, row, false
+	}
+	k, rest = of[at], strings.ReplaceAll(rest, idSeparator, "/")
+	if k.prefix(user) == user && rest != "" {
+		rest = "/" + rest
+	}
+	return k, store.Key{Slot: schema.User(user).Slot, Family: k.family, Sort: k.prefix(user) + rest}, true
 }
 
 func email(k store.Key, credential crdt.Row) (social.Access, error) {
@@ -127,4 +158,14 @@ func autoDelete(_ store.Key, row crdt.Row) (social.Access, error) {
 	rule, err := schema.DecodeDocument[social.AutoDelete](row)
 	saved, _ := row.Last()
 	return social.Access{Name: strconv.Itoa(rule.Days), CreatedAt: saved.Time.Time()}, err
+}
+
+func invitation(k store.Key, _ crdt.Row) (social.Access, error) {
+	return social.Access{Target: k.Sort, CreatedAt: social.TimeOf(k.Sort)}, nil
+}
+
+func applicationKey(_ store.Key, row crdt.Row) (social.Access, error) {
+	key, err := schema.DecodeDocument[social.ApplicationKey](row)
+	listed, _ := row.First()
+	return social.Access{Target: key.ID, Name: key.Application, CreatedAt: *cmp.Or(key.CreatedAt, new(listed.Time.Time()))}, err
 }

@@ -120,15 +120,23 @@ func (s *Service) firstFactor(ctx context.Context, a Authorization, c Credential
 // seal returns a code or a ticket. It is valid for one app, redirect URI and PKCE challenge, until
 // codeLife after the time in who.TokenID.
 func (s *Service) seal(kind string, who social.Identity, a Authorization) string {
-	return s.sign([]string{who.User, who.TokenID, who.Generation, string(a.Scopes)}, kind, a.App.ID, a.RedirectURI, a.challenge)
+	fields := []string{who.User, who.TokenID, who.Generation, string(a.Scopes)}
+	if who.AuthorizedBy != "" {
+		fields = append(fields, who.AuthorizedBy)
+	}
+	return s.sign(fields, kind, a.App.ID, a.RedirectURI, a.challenge)
 }
 
 func (s *Service) unseal(kind, sealed string, a Authorization) (who social.Identity, ok bool) {
 	f := s.verify(sealed, kind, a.App.ID, a.RedirectURI, a.challenge)
-	if len(f) != 4 || s.age(f[1]) > codeLife {
+	if len(f) < 4 || s.age(f[1]) > codeLife {
 		return who, false
 	}
-	return social.Identity{User: f[0], TokenID: f[1], Generation: f[2], Scopes: social.Scopes(f[3])}, true
+	who = social.Identity{User: f[0], TokenID: f[1], Generation: f[2], Scopes: social.Scopes(f[3])}
+	if len(f) > 4 {
+		who.AuthorizedBy = f[4]
+	}
+	return who, true
 }
 
 // validVerifier matches a PKCE verifier (RFC 7636, 4.1). A shorter one could be guessed from its

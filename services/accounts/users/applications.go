@@ -11,7 +11,6 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -159,7 +158,9 @@ func (s *Service) madeMeanwhile(ctx context.Context, person social.ExternalIdent
 
 // LogOutFor ends all logins of a user of a key's application. It fails with NotFound if the user has no account.
 func (s *Service) LogOutFor(ctx context.Context, key social.ApplicationKey, externalID string) error {
-	return s.eachAccountFor(ctx, key, externalID, func(user string) error { return s.newGeneration(ctx, user) })
+	return s.eachAccountFor(ctx, key, externalID, func(user string) error {
+		return s.logOutAll(ctx, social.Identity{User: user}, social.EventLogOutEverywhere, nil)
+	})
 }
 
 // DeleteFor is Delete for a user of a key's application, in any standing. It fails like LogOutFor.
@@ -202,22 +203,8 @@ func (s *Service) isKeyRevoked(ctx context.Context, key *social.ApplicationKey) 
 	if key == nil {
 		return false, nil
 	}
-	switch set := s.secrets.Load(); {
-	case set.Keeps(key.SecretID, secrets.APIKeys):
-	case set.Incomplete:
-		return false, fmt.Errorf("check the key of %s: the node has not joined: %w", key.Application, store.ErrUnavailable)
-	default:
-		return true, nil
-	}
-	copies := schema.KeyRevocations(*key)
-	for i, revocation := range copies {
-		copies[i] = schema.RevocationCopy(revocation)
-	}
-	rows, err := s.rows.GetMany(ctx, copies)
-	if err != nil {
-		return false, fmt.Errorf("check the key of %s: %w", key.Application, err)
-	}
-	return schema.IsKeyRevoked(*key, rows), nil
+	ended, err := s.access.Issuers.KeyEnded(ctx, key)
+	return ended != "", err
 }
 
 // endedWithKey is isKeyRevoked for the row of a login.

@@ -30,8 +30,10 @@ const (
 	purposeConfirm    purpose = iota + 1 // confirms an e-mail address
 	purposeReset                         // resets the password
 	purposeUnlock                        // like purposeStaffReset, and removes the second factor
-	purposeStaffReset                    // resets the password, with a code that was not mailed
+	purposeStaffReset                    // resets the password, with a code that staff have issued
 )
+
+func (p purpose) isStaffs() bool { return p == purposeUnlock || p == purposeStaffReset }
 
 // The parts of a code, in bytes.
 const (
@@ -56,6 +58,9 @@ func signature(secret secrets.Secret, signed []byte, a account) []byte {
 	} else {
 		mac.Write([]byte(a.user.Role)) // after a role change, the issuer may no longer outrank the account
 	}
+	if purpose(signed[codeUser]).isStaffs() {
+		mac.Write([]byte(schema.TextOf(a.credential, schema.FieldIssuer)))
+	}
 	return mac.Sum(nil)[:codeSignature]
 }
 
@@ -76,6 +81,9 @@ func (s *Service) openCode(ctx context.Context, code string) (account, purpose, 
 	}
 	if social.KindOf(err) == social.NotFound || err == nil && !slices.ContainsFunc(s.secrets.Load().Accepted(), signed) {
 		err = errNoCode
+	}
+	if err == nil && purpose(b[codeUser]).isStaffs() {
+		err = s.checkIssuer(ctx, a)
 	}
 	return a, purpose(b[codeUser]), err
 }

@@ -11,10 +11,11 @@ import (
 	"grapevine/store"
 )
 
-// SetPassword replaces the password of the authenticated user, whom ref must name, and ends all of
-// the account's sessions. It fails with Forbidden, for the field current_password, if current is
-// wrong.
-func (s *Service) SetPassword(ctx context.Context, who social.Identity, ref, current, next string) error {
+// SetPassword replaces the password of the authenticated user, whom ref must name, and then acts
+// like LogOutEverywhere. It fails with Forbidden, for the field current_password, if current is wrong.
+func (s *Service) SetPassword(
+	ctx context.Context, who social.Identity, ref, current, next string, keep ...string,
+) error {
 	if err := validatePassword("new_password", next); err != nil {
 		return err
 	}
@@ -27,7 +28,7 @@ func (s *Service) SetPassword(ctx context.Context, who social.Identity, ref, cur
 		if err != nil {
 			return err
 		}
-		return s.newGeneration(tx, who.User, store.FieldValue{ID: schema.FieldHash, Value: []byte(phc)})
+		return s.logOutAll(tx, who, social.EventPasswordChange, keep, schema.Text(schema.FieldHash, phc))
 	})
 	return s.alert(ctx, before, alertPassword, err)
 }
@@ -48,19 +49,29 @@ func (s *Service) rehash(ctx context.Context, a account, password string) error 
 	return s.updateCredential(ctx, a.user.ID, w.Mutations, schema.Text(schema.FieldHash, phc))
 }
 
-// LogOutEverywhere ends all of the user's sessions.
-func (s *Service) LogOutEverywhere(ctx context.Context, who social.Identity) error {
+// LogOutEverywhere ends all of the user's sessions, and what they have created. keep has the IDs of the entries of
+// access.Service.List that go on.
+func (s *Service) LogOutEverywhere(ctx context.Context, who social.Identity, keep ...string) error {
 	if who.Anonymous() {
 		return errNoSession
 	}
-	return s.newGeneration(ctx, who.User)
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		return s.logOutAll(tx, who, social.EventLogOutEverywhere, keep)
+	})
 }
 
-// newGeneration starts a new generation of tokens, and writes further credential fields with it.
-func (s *Service) newGeneration(ctx context.Context, user string, fields ...store.FieldValue) error {
-	err := s.revokeTokens(ctx, user, store.Write{Mutations: []store.Mutation{schema.NextGeneration(user, s.now(), fields...)}})
+// logOutAll starts a new generation of tokens for an event, and writes further credential fields with it.
+func (s *Service) logOutAll(
+	ctx context.Context, who social.Identity, e social.AccessEvent, keep []string, fields ...store.FieldValue,
+) error {
+	mark := schema.Mark(schema.FieldLoggedOut, e)
+	ms, err := s.access.Keep(ctx, who, keep, string(mark.Value))
 	if err != nil {
-		return fmt.Errorf("write credential of %s: %w", user, err)
+		return err
+	}
+	ms = append(ms, schema.NextGeneration(who.User, s.now(), append(fields, mark)...))
+	if err := s.revokeTokens(ctx, who.User, store.Write{Mutations: ms}); err != nil {
+		return fmt.Errorf("write credential of %s: %w", who.User, err)
 	}
 	return nil
 }

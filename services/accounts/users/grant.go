@@ -80,7 +80,7 @@ func (s *Service) CheckLogInToken(ctx context.Context, token string) (social.Ide
 	if err != nil {
 		return social.Identity{}, err
 	}
-	return social.Identity{User: t.User, Generation: t.Generation}, nil
+	return social.Identity{User: t.User, Generation: t.Generation, AuthorizedBy: t.TokenID}, nil
 }
 
 // unchanged returns the user's account, unless its tokens were revoked since the user logged in.
@@ -129,7 +129,8 @@ func (s *Service) grant(who social.Identity, app social.AuthorizedApp) (string, 
 	who.App, who.Scopes = app.ID, social.Scopes(strings.Join(app.Scopes, " "))
 	token, digest := s.issue(who)
 	return token, store.Mutation{
-		Key: schema.Grant(who.User, who.TokenID), Op: store.Put, Value: schema.Document(schema.GrantRecord{App: app, Generation: who.Generation}),
+		Key: schema.Grant(who.User, who.TokenID), Op: store.Put,
+		Value:  schema.Document(schema.GrantRecord{App: app, Generation: who.Generation, AuthorizedBy: who.AuthorizedBy}),
 		Fields: []store.FieldValue{{ID: schema.FieldTokenDigests, Value: digest}},
 	}
 }

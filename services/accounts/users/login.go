@@ -1,6 +1,7 @@
 package users
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -177,9 +178,16 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, pageReq socia
 
 // logIns returns the logins with these ids, with the zero LogIn for those that have ended.
 func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string, recorded map[string]store.Entry) ([]social.LogIn, error) {
-	keys := make([]store.Key, len(ids))
+	var keys []store.Key
+	grants := make([]schema.GrantRecord, len(ids))
 	for i, id := range ids {
-		keys[i] = schema.Revoked(who.User, id)
+		if e := recorded[id]; e.Key.Family == schema.FamilyGrant {
+			var err error
+			if grants[i], err = schema.DecodeDocument[schema.GrantRecord](e.Row); err != nil {
+				return nil, err
+			}
+		}
+		keys = append(keys, schema.Revoked(who.User, id), schema.Distrusted(who.User, cmp.Or(grants[i].AuthorizedBy, id)))
 	}
 	revoked, err := s.rows.GetMany(ctx, keys)
 	if err != nil {
@@ -189,15 +197,14 @@ func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string,
 	for i, id := range ids {
 		l := schema.LogInRecord{Generation: who.Generation, Renewed: who.Expires.Add(-tokenLife), Expires: who.Expires}
 		var app *social.AuthorizedApp
-		hasEnded := revoked[i].Exists()
+		hasEnded := revoked[2*i].Exists() || revoked[2*i+1].Exists()
 		switch e := recorded[id]; e.Key.Family {
 		case schema.FamilyLogIn:
 			if l, err = schema.DecodeLogIn(e.Row); err == nil && !hasEnded {
 				hasEnded, err = s.endedWithKey(ctx, e.Row)
 			}
 		case schema.FamilyGrant:
-			var g schema.GrantRecord
-			g, err = schema.DecodeDocument[schema.GrantRecord](e.Row)
+			g := grants[i]
 			l, app = schema.LogInRecord{Device: g.App.Name, Generation: g.Generation, Renewed: social.TimeOf(id), Expires: never}, &g.App
 			for _, scope := range app.Scopes {
 				app.Permissions = append(app.Permissions, social.Scope(scope).Meaning())
@@ -209,6 +216,7 @@ func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string,
 		if !hasEnded && l.Generation == who.Generation && s.now().Before(l.Expires) {
 			all[i] = social.LogIn{
 				ID: id, Device: l.Device, CreatedAt: social.TimeOf(id), RenewedAt: l.Renewed, ExpiresAt: l.Expires, Current: id == who.TokenID, App: app,
+				AuthorizedBy: grants[i].AuthorizedBy,
 			}
 		}
 	}
@@ -225,8 +233,9 @@ func (s *Service) LogOut(ctx context.Context, who social.Identity) error {
 	return s.revoke(ctx, who.User, who.TokenID, who.App != "")
 }
 
-// EndLogIn ends one of the user's logins. It does nothing if the login has already ended.
-func (s *Service) EndLogIn(ctx context.Context, who social.Identity, id string) error {
+// EndLogIn ends one of the user's logins, even again. If that is another than who's, what it has created ends too,
+// apart from keep, which is as for LogOutEverywhere.
+func (s *Service) EndLogIn(ctx context.Context, who social.Identity, id string, keep ...string) error {
 	if who.Anonymous() {
 		return errNoSession
 	}
@@ -240,15 +249,24 @@ func (s *Service) EndLogIn(ctx context.Context, who social.Identity, id string) 
 	if err != nil {
 		return err
 	}
-	return s.revoke(ctx, who.User, id, granted)
+	if id == who.TokenID {
+		return s.revoke(ctx, who.User, id, granted)
+	}
+	ms, err := s.access.Keep(ctx, who, keep, "")
+	if err != nil {
+		return err
+	}
+	ms = append(ms, store.Mutation{Key: schema.Distrusted(who.User, id), Op: store.Put})
+	return s.revoke(ctx, who.User, id, granted, ms...)
 }
 
-// revoke revokes the tokens of a login, or the token of a grant.
-func (s *Service) revoke(ctx context.Context, user, id string, granted bool) error {
+// revoke revokes the tokens of a login, or the token of a grant, and writes further mutations with that.
+func (s *Service) revoke(ctx context.Context, user, id string, granted bool, further ...store.Mutation) error {
 	ms, err := s.revocation(ctx, user, id)
 	if err != nil {
 		return err
 	}
+	ms = append(ms, further...)
 	if granted {
 		ms = append(ms, store.Mutation{Key: schema.Grant(user, id), Op: store.Remove})
 	} else {

@@ -213,10 +213,7 @@ func (s *Service) ResetMessages(ctx context.Context, username, address string) (
 		case refused != nil:
 			return nil, refused
 		default:
-			code := s.resetCode(a, purposeReset, mailedLife)
-			messages = append(messages, social.MailMessage{
-				Template: social.MailReset, To: a.Email, Username: a.user.Username, Code: code.Code, Path: code.URL, Languages: a.languages,
-			})
+			messages = append(messages, resetMessage(a, s.resetCode(a, purposeReset, mailedLife)))
 		}
 	}
 	if social.KindOf(err) == social.NotFound {
@@ -280,22 +277,11 @@ func (s *Service) resetCode(a account, p purpose, life time.Duration) social.Res
 	return social.ResetCode{Code: code, URL: "/#/reset/" + code, ExpiresAt: expires}
 }
 
-// ResetCode returns a password reset code for a user, for use by moderators. It is valid only while
-// the account has u's role, which the caller has checked. If unlock is set, using it also disables
-// two-factor login.
-func (s *Service) ResetCode(ctx context.Context, u social.User, unlock bool) (social.ResetCode, error) {
-	if social.IsRemote(u.ID) {
-		return social.ResetCode{}, social.Errorf(social.Conflict, "@%s is on another server, and has no password here", u.Username)
+func resetMessage(to account, code social.ResetCode) social.MailMessage {
+	return social.MailMessage{
+		Template: social.MailReset, To: to.Email, Username: to.user.Username, Code: code.Code, Path: code.URL,
+		Languages: to.languages,
 	}
-	a, err := s.latest(ctx, u.ID)
-	a.user.Role = u.Role
-	switch err = s.alert(ctx, a, alertResetCode, err); {
-	case err != nil:
-		return social.ResetCode{}, err
-	case unlock:
-		return s.resetCode(a, purposeUnlock, codeLife), nil
-	}
-	return s.resetCode(a, purposeStaffReset, codeLife), nil
 }
 
 // Reset sets a password with a code. It ends all sessions of its account, and disables all other access to it.
@@ -354,7 +340,10 @@ func (s *Service) Reset(ctx context.Context, code, password string) error {
 // await confirmation. The address stays enabled if the code went there, or if it is too old to be an intruder's.
 func (s *Service) endAccess(a account, p purpose) []store.FieldValue {
 	reset := rand.Text()
-	fields := []store.FieldValue{schema.Text(schema.FieldReset, reset), schema.Text(schema.FieldNewFactor, "")}
+	fields := []store.FieldValue{
+		schema.Text(schema.FieldReset, reset), schema.Text(schema.FieldNewFactor, ""),
+		schema.Mark(schema.FieldLoggedOut, social.EventLogOutEverywhere),
+	}
 	if a.Email != "" { // otherwise the unconfirmed address is the one with which its owner logs in
 		fields = append(fields, schema.Text(schema.FieldNewEmail, ""))
 	}

@@ -114,7 +114,8 @@ func (s *Service) Relink(ctx context.Context, user string, person social.Externa
 	}
 	before, err := s.links(ctx, a)
 	if err == nil && slices.ContainsFunc(before, func(l link) bool { return l.identity() != person.ID }) {
-		err = s.newGeneration(ctx, user) // first, since a repeat would no longer find the other person
+		// This comes first, since a repeat would no longer find the other person.
+		err = s.logOutAll(ctx, social.Identity{User: user}, social.EventLogOutEverywhere, nil)
 	}
 	if err != nil {
 		return err

@@ -96,6 +96,7 @@ const (
 	claimGeneration = "generation"
 	claimScope      = "scope"
 	claimKey        = "key"
+	claimLogIn      = "login"
 )
 
 func issue(key paseto.V4SymmetricKey, g social.Identity) string {
@@ -111,6 +112,9 @@ func issue(key paseto.V4SymmetricKey, g social.Identity) string {
 	}
 	if g.App == "" {
 		return t.V4Encrypt(key, implicit)
+	}
+	if g.AuthorizedBy != "" {
+		t.SetString(claimLogIn, g.AuthorizedBy)
 	}
 	t.SetAudience(g.App)
 	t.SetString(claimScope, string(g.Scopes))
@@ -147,6 +151,7 @@ func open(key paseto.V4SymmetricKey, token string) (g social.Identity, err error
 			return g, err
 		}
 	}
+	g.AuthorizedBy, _ = all[claimLogIn].(string)
 	if _, later := all[claimGeneration]; later {
 		if g.Generation, err = t.GetString(claimGeneration); err != nil {
 			return g, err
@@ -232,17 +237,21 @@ func (s *Service) isValid(ctx context.Context, g claims) (bool, error) {
 	if g.App != "" || retired {
 		keys = append(keys, g.recordKey())
 	}
+	if g.AuthorizedBy != "" {
+		keys = append(keys, schema.Distrusted(g.User, g.AuthorizedBy))
+	}
+	isRevoked := func(rows []crdt.Row) bool { return rows[2].Exists() || g.AuthorizedBy != "" && rows[4].Exists() }
 	good := func(rows []crdt.Row) bool {
 		return rows[0].Exists() && schema.Generation(rows[1]) == g.Generation && (g.App == "" || rows[3].Exists()) && (!retired || g.isRecordedIn(rows[3]))
 	}
 	rows, err := s.rows.GetMany(ctx, keys)
-	if err == nil && !good(rows) && !rows[2].Exists() {
+	if err == nil && !good(rows) && !isRevoked(rows) {
 		rows, err = s.confirmed(ctx, g.Identity, keys, rows)
 	}
 	if err != nil {
 		return false, err
 	}
-	valid := good(rows) && !rows[2].Exists()
+	valid := good(rows) && !isRevoked(rows)
 	switch standing := schema.StandingOf(rows[0]); {
 	case standing == social.Pending && valid && schema.IsSet(rows[0], schema.FieldUnconfirmed):
 		return false, errUnconfirmed

@@ -6,9 +6,7 @@
 // until it heals; then the earlier one wins.
 //
 // Any node can verify a token without a lookup. Whether its user still exists and has not logged it
-// out is read from the user's partition. While no owner of that partition can be reached, a valid
-// token is accepted: the API stays available, and a logged-out token works until it expires at the
-// latest.
+// out is read from the user's partition.
 //
 // Each token belongs to a generation. A new password, and logging out everywhere, start the next
 // one and invalidate all earlier tokens, regardless of the nodes' clocks.
@@ -27,7 +25,9 @@ import (
 
 	"aidanwoods.dev/go-paseto"
 
+	"grapevine/services/accounts/access"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/issuers"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
@@ -90,6 +90,8 @@ type Config struct {
 	PublicURL string
 	// Mail is needed for e-mail addresses and resets.
 	Mail Mail
+	// SendsEmail reports whether mail reaches members. Nil means never.
+	SendsEmail func() bool
 	// CountGuess passes a guess to the GuessCounter that tracks its limits for the whole cluster.
 	// Nil means that the service counts locally.
 	CountGuess func(ctx context.Context, g Guess) (wait time.Duration, err error)
@@ -109,6 +111,7 @@ type Config struct {
 // Service manages accounts. It is safe for concurrent use.
 type Service struct {
 	rows       store.Rows
+	access     access.Service
 	earliest   func() time.Time
 	now        func() time.Time
 	ended      func(context.Context, string)
@@ -127,6 +130,7 @@ type Service struct {
 	signUps    *ratelimit.Limiter
 
 	membersOnly   func() bool
+	sendsEmail    func() bool
 	hasFederated  func(context.Context) bool
 	ownersHaveAll func(context.Context, store.Slot) bool
 }
@@ -162,8 +166,9 @@ func New(cfg Config) (*Service, error) {
 	tokens := memo.NewTable(cfg.Cache, "tokens", claims.size)
 	s := &Service{
 		rows: cfg.Rows, now: cfg.Now, earliest: cfg.Earliest, ended: cfg.Ended, membersOnly: cfg.MembersOnly, hasFederated: cfg.HasFederated,
-		ownersHaveAll: cfg.OwnersHaveAll,
-		secrets:       cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"),
+		ownersHaveAll: cfg.OwnersHaveAll, sendsEmail: cfg.SendsEmail,
+		access:  access.Service{Issuers: issuers.Service{Rows: cfg.Rows, Secrets: cfg.Secrets}, Now: cfg.Now},
+		secrets: cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"),
 		ceremonies: secrets.NewEnvelope[ceremony](cfg.Secrets, "passkey challenges"), publicURL: cfg.PublicURL,
 		policy: cfg.Policy, mail: cfg.Mail, passwords: passwords, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),

@@ -9,7 +9,6 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
-	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -42,8 +41,12 @@ func (s *Service) readAutoDelete(ctx context.Context, user string) (d social.Aut
 	} else if !rows[0].Exists() {
 		return d, false, nil
 	}
-	d, err = schema.DecodeDocument[social.AutoDelete](rows[0])
-	return d, schema.IsAutoDeleteEnabled(rows[0], rows[1]), err
+	if d, err = schema.DecodeDocument[social.AutoDelete](rows[0]); err != nil {
+		return d, false, err
+	}
+	rule := store.Entry{Key: schema.AutoDelete(user), Row: rows[0]}
+	ended, err := s.issuers.Ended(ctx, social.AccessAutoDelete, rows[1], rule)
+	return d, err == nil && ended == "", err
 }
 
 // SetAutoDelete replaces that, unless the account's owner cannot be told. Deleting begins within two minutes.
@@ -54,7 +57,7 @@ func (s *Service) SetAutoDelete(ctx context.Context, who social.Identity, d soci
 	isAnnounced := s.alertAutoDelete == nil
 	return txn.Run(ctx, who.User, func(tx context.Context) error {
 		was, err := s.AutoDelete(tx, who)
-		authorized, unauthorized := lookup.Authorize(tx, s.rows, who)
+		issued, unauthorized := s.issuers.Fields(tx, who)
 		if err = cmp.Or(err, unauthorized); err != nil {
 			return err
 		}
@@ -65,13 +68,13 @@ func (s *Service) SetAutoDelete(ctx context.Context, who social.Identity, d soci
 			isAnnounced = true
 		}
 		rule := store.Mutation{Key: schema.AutoDelete(who.User), Op: store.Put, Value: schema.Document(d)}
-		rule.Fields = []store.FieldValue{authorized}
+		rule.Fields = issued
 		first := s.now().Truncate(time.Minute).Add(2 * time.Minute)
 		return s.mark(tx, rule, schema.Timer{At: first, Kind: schema.OldPostsDue, Subject: who.User}.Put())
 	})
 }
 
-// EnableAutoDelete saves again the rule that a password reset has disabled, or fails with store.ErrNotFound.
+// EnableAutoDelete saves again the rule that has ended with its issuer, or fails with store.ErrNotFound.
 func (s *Service) EnableAutoDelete(ctx context.Context, who social.Identity) error {
 	d, err := txn.Result(ctx, who.User, func(tx context.Context) (d social.AutoDelete, err error) {
 		d, _, err = s.readAutoDelete(tx, who.User)

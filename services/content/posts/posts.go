@@ -11,7 +11,9 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"grapevine/services/platform/issuers"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
@@ -57,12 +59,16 @@ type Config struct {
 	Prefetcher store.Prefetcher
 	// Steady reports whether all nodes have been reachable for a while. Nil means always.
 	Steady func() bool
+	// Secrets is needed if applications log their users in.
+	Secrets *secrets.Keyring
 	// AlertAutoDelete, which may be nil, tells a member of a new rule.
 	AlertAutoDelete func(ctx context.Context, user string) error
 }
 
 // Service implements the operations on posts. It is safe for concurrent use.
 type Service struct {
+	issuers issuers.Service
+
 	watermarks  *watermark.Watermarks
 	partitionOf func(store.Slot) store.Partition
 	version     schema.ClusterVersion
@@ -99,6 +105,7 @@ func New(cfg Config) *Service {
 	}
 	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	s.autoDeletions = rate.NewLimiter(rate.Every(time.Minute/deletionsOfNode), deletionsOfNode)
+	s.issuers = issuers.Service{Rows: cfg.Rows, Secrets: cfg.Secrets}
 	s.alertAutoDelete, s.steady = cfg.AlertAutoDelete, cfg.Steady
 	if s.steady == nil {
 		s.steady = func() bool { return true }

@@ -3,11 +3,14 @@ package changes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"grapevine/crdt"
+	"grapevine/services/platform/issuers"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
@@ -33,7 +36,7 @@ var (
 		"not a valid application key, and not the operator token where that is accepted; create a key with "+howToCreate).
 		WithCode(social.CodeTokenInvalid)
 	errKeyRevoked = social.Errorf(social.Unauthenticated,
-		"the key was revoked or has expired; create a new one with "+howToCreate).
+		"the key was revoked, has expired, or has ended with a rotation of the secret; create a new one with "+howToCreate).
 		WithCode(social.CodeTokenInvalid)
 )
 
@@ -49,8 +52,8 @@ func (a *Applications) Authenticate(ctx context.Context, text string) (Key, erro
 	if err != nil {
 		return Key{}, fmt.Errorf("check the key of %s: %w", k.Application, err)
 	}
-	if schema.IsKeyRevoked(d, rows) {
-		return Key{}, errKeyRevoked
+	if err := a.checkEnded(d, rows); err != nil {
+		return Key{}, err
 	}
 	if !rows[2].Exists() {
 		if !a.Secrets.Load().Accepts(k.secret) { // it may have been made with a stolen secret
@@ -77,21 +80,33 @@ func (a *Applications) open(text string) (Key, bool) {
 // Check fails with Unauthenticated if a key that Authenticate accepted has since expired or been
 // revoked.
 func (a *Applications) Check(ctx context.Context, k Key) error {
-	if !a.Now().Before(k.Until) || !slices.Contains(a.Secrets.Load().Kept(secrets.APIKeys), k.secret) {
+	if !a.Now().Before(k.Until) {
 		return errKeyRevoked
 	}
 	d := k.Describe()
 	rows, err := a.Rows.GetMany(ctx, schema.KeyRevocations(d))
-	if err == nil && schema.IsKeyRevoked(d, rows) {
-		err = errKeyRevoked
+	if err != nil {
+		return err
+	}
+	return a.checkEnded(d, rows)
+}
+
+// checkEnded fails with errKeyRevoked if the rows of schema.KeyRevocations, or a rotation, have ended a key.
+func (a *Applications) checkEnded(d social.ApplicationKey, revocations []crdt.Row) error {
+	isRotated, err := issuers.Service{Secrets: a.Secrets}.IsKeyRotated(d)
+	if isRotated || schema.IsKeyRevoked(d, revocations) {
+		return errKeyRevoked
 	}
 	return err
 }
 
 // Create creates a key. The key's text is available only in the result.
 func (a *Applications) Create(ctx context.Context, n social.NewApplicationKey) (social.ApplicationKey, error) {
+	if n.Private && n.PublicOnly {
+		return social.ApplicationKey{}, social.InvalidField("private", "contradicts public_only; send one of them")
+	}
 	now := a.Now().Truncate(time.Millisecond)
-	k := Key{Application: n.Application, Public: n.PublicOnly, Issued: now, Until: now.AddDate(0, 0, n.Days).Truncate(time.Second)}
+	k := Key{Application: n.Application, Public: !n.Private, Issued: now, Until: now.AddDate(0, 0, n.Days).Truncate(time.Second)}
 	k.Accounts, k.secret = n.Accounts, a.Secrets.Load().Current()
 	text, err := NewKeys(k.secret.Key(KeyPurpose)).Encode(k)
 	if err != nil {
@@ -132,8 +147,11 @@ func (a *Applications) record(ctx context.Context, d social.ApplicationKey) erro
 	ms := []store.Mutation{listing(d)}
 	for _, old := range known {
 		// Wait a day, so that a node with a slow clock does not accept a revoked key again.
-		if a.Now().Sub(old.ExpiresAt) > 24*time.Hour {
-			ms = append(ms, store.Mutation{Key: listing(old).Key, Op: store.Remove})
+		if a.Now().Sub(old.ExpiresAt) <= 24*time.Hour {
+			continue
+		}
+		ms = append(ms, store.Mutation{Key: listing(old).Key, Op: store.Remove})
+		if !old.Accounts { // otherwise the revocation still ends what its logins have created
 			ms = append(ms, withCopy(store.Mutation{Key: schema.KeyRevocations(old)[0], Op: store.Remove})...)
 		}
 	}
@@ -189,25 +207,12 @@ func (a *Applications) List(ctx context.Context) ([]social.ApplicationKey, error
 		return nil, fmt.Errorf("read key revocations: %w", err)
 	}
 	for i := range all {
-		all[i].Revoked = schema.IsKeyRevoked(all[i], rows[2*i:]) || a.isReplaced(all[i])
+		all[i].Revoked = errors.Is(a.checkEnded(all[i], rows[2*i:]), errKeyRevoked)
 	}
 	slices.SortFunc(all, func(x, y social.ApplicationKey) int {
 		return cmp.Or(strings.Compare(x.Application, y.Application), x.ExpiresAt.Compare(y.ExpiresAt), strings.Compare(x.ID, y.ID))
 	})
 	return all, nil
-}
-
-// isReplaced reports whether a key has ended with the secret that signed it.
-func (a *Applications) isReplaced(d social.ApplicationKey) bool {
-	set := a.Secrets.Load()
-	if d.SecretID != "" {
-		return !set.Incomplete && !set.Keeps(d.SecretID, secrets.APIKeys)
-	}
-	var created time.Time // an earlier release has listed it
-	if d.CreatedAt != nil {
-		created = *d.CreatedAt
-	}
-	return created.Before(set.Oldest(secrets.APIKeys).Since)
 }
 
 // Revoke revokes keys and returns the known ones among them. When it returns, all reachable owners

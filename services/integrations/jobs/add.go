@@ -12,7 +12,6 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/consistency"
-	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -41,11 +40,11 @@ func (s *Service) Order(ctx context.Context, who social.Identity, in social.NewJ
 	}
 	b := batch{who: who, once: s.once(who, in.Queue, in.Once), jobs: []social.NewJob{in}, files: files}
 	if actsForAccount(in.Queue) {
-		authorized, err := lookup.Authorize(ctx, s.cfg.Rows, who)
+		issued, err := s.issuers().Fields(ctx, who)
 		if err != nil {
 			return social.Job{}, err
 		}
-		b.fields = append(b.fields, authorized)
+		b.fields = append(b.fields, issued...)
 	}
 	return first(s.add(ctx, b))
 }

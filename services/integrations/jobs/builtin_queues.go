@@ -30,7 +30,7 @@ type Work = func(ctx context.Context, who social.Identity, job social.LeasedJob)
 
 func isBuiltin(queue string) bool { return strings.HasPrefix(queue, social.BuiltinQueuePrefix) }
 
-// actsForAccount reports whether the jobs of a queue post or follow as their account, so that a password reset disables them.
+// actsForAccount reports whether the jobs of a queue post or follow as their account, so that they end with their issuers.
 func actsForAccount(queue string) bool {
 	return queue == social.PostsQueue || queue == social.ImportsQueue
 }
@@ -198,15 +198,21 @@ func (w worker) do(ctx context.Context, user string, reply leaseReply) (failed, 
 
 // checkWanted fails if a job has been deleted or disabled, even while this node was away.
 func (w worker) checkWanted(ctx context.Context, user, job string) error {
-	switch rows, err := w.cfg.Rows.GetMany(consistency.Majority(ctx), []store.Key{schema.Job(user, job), schema.Credential(user)}); {
+	key := schema.Job(user, job)
+	rows, err := w.cfg.Rows.GetMany(consistency.Majority(ctx), []store.Key{key, schema.Credential(user)})
+	switch {
 	case err != nil:
 		return fmt.Errorf("read job %s: %w", job, err)
 	case !rows[0].Exists():
 		return noJob(job)
-	case actsForAccount(w.queue) && !schema.IsAuthorized(rows[0], rows[1]):
-		return social.Errorf(social.Forbidden, "%s; retry this one if it is yours", social.DisabledByRecovery)
+	case !actsForAccount(w.queue):
+		return nil
 	}
-	return nil
+	ended, err := w.issuers().Ended(ctx, social.AccessScheduledPost, rows[1], store.Entry{Key: key, Row: rows[0]})
+	if ended != "" {
+		return social.Errorf(social.Forbidden, "%s; retry this one if it is yours", ended.Reason())
+	}
+	return err
 }
 
 // attempt runs a job, and cancels it if its lease is lost.

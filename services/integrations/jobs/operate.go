@@ -50,7 +50,7 @@ func (s *Service) requeue(ctx context.Context, who social.Identity, id string, c
 			return social.Job{}, err
 		}
 		if actsForAccount(j.Queue) {
-			err = access.Renew(ctx, s.cfg.Rows, who, schema.Job(who.User, id))
+			err = access.Service{Issuers: s.issuers()}.Renew(ctx, who, schema.Job(who.User, id))
 		}
 		if err == nil {
 			err = s.moves.step(ctx, who.User, at.Place(), &j)

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -13,7 +14,7 @@ import (
 	"unicode/utf8"
 
 	"grapevine/services/platform/consistency"
-	"grapevine/services/platform/lookup"
+	"grapevine/services/platform/issuers"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
@@ -26,8 +27,14 @@ import (
 // no other code can mistake it for one.
 
 var errBadToken = social.Errorf(social.Unauthenticated,
-	"the worker token is not valid, was revoked, or was disabled by a password reset; "+
+	"the worker token is not valid, was revoked, or has ended with the login that created it; "+
 		"create another with `grapevine jobs tokens create QUEUE`").WithCode(social.CodeTokenInvalid)
+
+var errNoToken = social.Errorf(social.NotFound, "the queue has no such token")
+
+func (s *Service) issuers() issuers.Service {
+	return issuers.Service{Rows: s.cfg.Rows, Secrets: s.cfg.Secrets}
+}
 
 // tokenText returns the text of a worker token. The queue comes last because it may contain periods.
 func tokenText(cluster secrets.Secret, user, queue, id string) string {
@@ -37,7 +44,8 @@ func tokenText(cluster secrets.Secret, user, queue, id string) string {
 }
 
 // Authenticate returns the identity of a worker token, whose Queue is set. It fails with
-// Unauthenticated if the token was revoked, its queue deleted, or its account deleted, suspended or reset.
+// Unauthenticated if the token was revoked, its queue deleted, its account deleted or suspended, or if it has ended
+// with its issuer.
 func (s *Service) Authenticate(ctx context.Context, token string) (social.Identity, error) {
 	parts := strings.SplitN(strings.TrimPrefix(token, social.WorkerTokenPrefix), ".", 4)
 	if len(parts) != 4 || s.cfg.Secrets == nil {
@@ -71,8 +79,12 @@ func (s *Service) readToken(ctx context.Context, user, queue, id string) (social
 		if err != nil {
 			return social.WorkerToken{}, fmt.Errorf("read a worker token: %w", err)
 		}
-		if !rows[0].Exists() || !rows[1].Exists() || !rows[2].Exists() || schema.IsLockedOut(rows[2]) || !schema.IsAuthorized(rows[0], rows[3]) {
-			return social.WorkerToken{}, social.Errorf(social.NotFound, "the queue has no such token")
+		if !rows[0].Exists() || !rows[1].Exists() || !rows[2].Exists() || schema.IsLockedOut(rows[2]) {
+			return social.WorkerToken{}, errNoToken
+		}
+		row := store.Entry{Key: schema.WorkerToken(user, queue, id), Row: rows[0]}
+		if ended, err := s.issuers().Ended(ctx, social.AccessWorkerToken, rows[3], row); err != nil || ended != "" {
+			return social.WorkerToken{}, cmp.Or(err, error(errNoToken))
 		}
 		return schema.DecodeDocument[social.WorkerToken](rows[0])
 	})
@@ -93,7 +105,7 @@ func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, desc
 	t, err := txn.Perform(ctx, key, func(ctx context.Context, id string) (social.WorkerToken, error) {
 		return s.readToken(ctx, who.User, queue, id)
 	}, func(remember txn.Remember) (social.WorkerToken, error) {
-		authorized, err := lookup.Authorize(ctx, s.cfg.Rows, who)
+		issued, err := s.issuers().Fields(ctx, who)
 		if err != nil {
 			return none, err
 		}
@@ -101,7 +113,8 @@ func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, desc
 		id := social.OrderedID(slot, s.cfg.Now())
 		t := social.WorkerToken{ID: id, Queue: queue, Description: description, CreatedAt: social.TimeOf(id)}
 		w := store.Write{Mutations: []store.Mutation{
-			present(who.User, queue), {Key: schema.WorkerToken(who.User, queue, id), Op: store.Put, Value: schema.Document(t), Fields: []store.FieldValue{authorized}},
+			present(who.User, queue),
+			{Key: schema.WorkerToken(who.User, queue, id), Op: store.Put, Value: schema.Document(t), Fields: issued},
 		}}
 		if err := remember(&w, id); err != nil {
 			return none, err
@@ -141,12 +154,16 @@ func (s *Service) Tokens(ctx context.Context, who social.Identity, queue string)
 	if err != nil {
 		return nil, fmt.Errorf("read the credential of %s: %w", who.User, err)
 	}
+	ended, err := s.issuers().EndedEach(ctx, social.AccessWorkerToken, credential[0], rows)
+	if err != nil {
+		return nil, err
+	}
 	tokens := make([]social.WorkerToken, len(rows))
 	for i, e := range rows {
 		if tokens[i], err = schema.DecodeDocument[social.WorkerToken](e.Row); err != nil {
 			return nil, err
 		}
-		tokens[i].Disabled = !schema.IsAuthorized(e.Row, credential[0])
+		tokens[i].Disabled = ended[i] != ""
 	}
 	return tokens, nil
 }

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/rand"
@@ -12,8 +13,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
-	"grapevine/services/platform/lookup"
+	"grapevine/services/platform/issuers"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
@@ -63,7 +65,7 @@ func (s *Service) NewKey(ctx context.Context, who social.Identity, ref, descript
 	}
 	known := txn.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "access key", Key: once}
 	return txn.Perform(ctx, known, func(ctx context.Context, id string) (social.AccessKey, error) {
-		return s.key(ctx, who.User, id)
+		return s.key(ctx, ctx, who.User, id)
 	}, func(remember txn.Remember) (social.AccessKey, error) {
 		return s.newKey(ctx, who, description, remember)
 	})
@@ -79,7 +81,7 @@ func (s *Service) newKey(ctx context.Context, who social.Identity, description s
 			return social.AccessKey{}, social.Errorf(social.Conflict,
 				"the account has reached the limit of %d access keys; revoke one first", n).WithCode(social.CodeLimitReached)
 		}
-		authorized, err := lookup.Authorize(tx, s.cfg.Rows, who)
+		issued, err := s.issuers().Fields(tx, who)
 		if err != nil {
 			return social.AccessKey{}, err
 		}
@@ -88,7 +90,7 @@ func (s *Service) newKey(ctx context.Context, who social.Identity, description s
 		w := store.Write{Mutations: []store.Mutation{
 			{
 				Key: schema.AccessKey(who.User, id), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeAccessKey(k),
-				Fields: []store.FieldValue{schema.Text(schema.FieldSecretID, cluster.ID()), authorized},
+				Fields: append(issued, schema.Text(schema.FieldSecretID, cluster.ID())),
 			},
 		}}
 		if err := remember(&w, id); err != nil {
@@ -102,20 +104,34 @@ func (s *Service) newKey(ctx context.Context, who social.Identity, description s
 	})
 }
 
-// key returns an access key with its secret, or NotFound.
-func (s *Service) key(ctx context.Context, user, id string) (social.AccessKey, error) {
-	return consistency.Confirm(ctx, func(ctx context.Context) (social.AccessKey, error) {
+func (s *Service) issuers() issuers.Service {
+	return issuers.Service{Rows: s.cfg.Rows, Secrets: s.cfg.Secrets}
+}
+
+// key returns an access key with its secret, or NotFound. It reads the account with one context, and with the other
+// the revocations of the issuer, which are cached as they are for a login.
+func (s *Service) key(ctx, revocations context.Context, user, id string) (social.AccessKey, error) {
+	noKey := social.Errorf(social.NotFound, "there is no access key %.40q", user+id)
+	rows, err := consistency.Confirm(ctx, func(ctx context.Context) ([]crdt.Row, error) {
 		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.AccessKey(user, id), schema.User(user), schema.Credential(user)})
 		if err != nil {
-			return social.AccessKey{}, fmt.Errorf("read access key: %w", err)
+			return nil, fmt.Errorf("read access key: %w", err)
 		}
-		if !rows[0].Exists() || !rows[1].Exists() || schema.IsLockedOut(rows[1]) || !schema.IsAuthorized(rows[0], rows[2]) {
-			return social.AccessKey{}, social.Errorf(social.NotFound, "there is no access key %.40q", user+id)
+		if !rows[0].Exists() || !rows[1].Exists() || schema.IsLockedOut(rows[1]) {
+			return nil, noKey
 		}
-		k, err := schema.DecodeAccessKey(user+id, rows[0])
-		k.SecretKey = secretOf(s.cfg.Secrets.Load().Named(schema.TextOf(rows[0], schema.FieldSecretID), secrets.APIKeys), user+id)
-		return k, err
+		return rows, nil
 	})
+	if err != nil {
+		return social.AccessKey{}, err
+	}
+	row := store.Entry{Key: schema.AccessKey(user, id), Row: rows[0]}
+	if ended, err := s.issuers().Ended(revocations, social.AccessS3Key, rows[2], row); err != nil || ended != "" {
+		return social.AccessKey{}, cmp.Or(err, error(noKey))
+	}
+	k, err := schema.DecodeAccessKey(user+id, rows[0])
+	k.SecretKey = secretOf(s.cfg.Secrets.Load().Named(schema.TextOf(rows[0], schema.FieldSecretID), secrets.APIKeys), user+id)
+	return k, err
 }
 
 // Keys lists the user's access keys, without their secrets.
@@ -132,12 +148,16 @@ func (s *Service) Keys(ctx context.Context, who social.Identity, ref string) (so
 	if err != nil {
 		return page, fmt.Errorf("read the credential of %s: %w", who.User, err)
 	}
-	for _, e := range entries {
+	ended, err := s.issuers().EndedEach(ctx, social.AccessS3Key, credential[0], entries)
+	if err != nil {
+		return page, err
+	}
+	for i, e := range entries {
 		k, err := schema.DecodeAccessKey(who.User+schema.Other(e.Key), e.Row)
 		if err != nil {
 			return page, err
 		}
-		k.Disabled = !schema.IsAuthorized(e.Row, credential[0])
+		k.Disabled = ended[i] != ""
 		page.Items = append(page.Items, k)
 	}
 	return page, nil
@@ -165,7 +185,7 @@ func (s *Service) Authenticate(ctx context.Context, accessKey string) (user, sec
 		return "", "", social.Errorf(social.NotFound, "there is no access key %.40q", accessKey)
 	}
 	user = accessKey[:idLength]
-	k, err := s.key(strong(ctx), user, accessKey[idLength:])
+	k, err := s.key(strong(ctx), consistency.Brief(ctx), user, accessKey[idLength:])
 	if err != nil {
 		return "", "", err
 	}

@@ -114,7 +114,7 @@ func (s *sender) attempt(ctx context.Context, key store.Key, waiting int) (done 
 	}
 	var h schema.Hook // zero if it is gone
 	if rows[1].Exists() {
-		if h, err = schema.DecodeWebhookOf(rows[2], webhook, rows[1]); err != nil {
+		if h, err = s.decode(ctx, rows[2], store.Entry{Key: schema.Webhook(user, webhook), Row: rows[1]}); err != nil {
 			return done, err
 		}
 	}

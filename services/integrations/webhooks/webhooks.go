@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/platform/lookup"
+	"grapevine/services/platform/issuers"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
@@ -32,6 +32,21 @@ type Config struct {
 	Permitted func(netip.Addr) bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
+}
+
+func (c Config) issuers() issuers.Service { return issuers.Service{Rows: c.Rows, Secrets: c.Secrets} }
+
+// decode reads the row of a webhook, which is disabled if it has ended with its issuer.
+func (c Config) decode(ctx context.Context, credential crdt.Row, e store.Entry) (schema.Hook, error) {
+	h, err := schema.DecodeWebhook(schema.Other(e.Key), e.Row)
+	if err != nil || !h.Enabled {
+		return h, err
+	}
+	ended, err := c.issuers().Ended(ctx, social.AccessWebhook, credential, e)
+	if ended != "" {
+		h.Enabled, h.Reason = false, ended.Reason()
+	}
+	return h, err
 }
 
 // Service manages webhooks. It is safe for concurrent use.
@@ -85,7 +100,7 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 			return social.Webhook{}, social.Errorf(social.Conflict,
 				"you have reached the limit of %d webhooks; delete one first", n).WithCode(social.CodeLimitReached)
 		}
-		authorized, err := lookup.Authorize(tx, s.cfg.Rows, who)
+		issued, err := s.cfg.issuers().Fields(tx, who)
 		if err != nil {
 			return social.Webhook{}, err
 		}
@@ -94,7 +109,7 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 		h.ID, h.Keys.Current = social.OrderedID(slot, s.cfg.Now()), newNonce(s.cfg.Secrets.Load().Current())
 		h.CreatedAt = social.TimeOf(h.ID)
 		write := store.Write{Mutations: []store.Mutation{
-			{Key: schema.Webhook(who.User, h.ID), Op: store.Put, Value: schema.EncodeWebhook(h), Fields: []store.FieldValue{authorized}},
+			{Key: schema.Webhook(who.User, h.ID), Op: store.Put, Value: schema.EncodeWebhook(h), Fields: issued},
 		}}
 		for _, channel := range h.Channels() {
 			write.Mutations = append(write.Mutations, store.Mutation{Key: schema.WebhookChannel(who.User, h.ID, channel), Op: store.Put})
@@ -125,7 +140,7 @@ func (s *Service) hook(ctx context.Context, who social.Identity, id string) (sch
 		if !rows[1].Exists() {
 			return schema.Hook{}, noWebhook(id)
 		}
-		return schema.DecodeWebhookOf(rows[0], id, rows[1])
+		return s.cfg.decode(tx, rows[0], store.Entry{Key: schema.Webhook(who.User, id), Row: rows[1]})
 	})
 }
 
@@ -139,7 +154,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.
 		return social.Page[social.Webhook]{}, fmt.Errorf("read the credential of %s: %w", who.User, err)
 	}
 	decode := func(id string, row crdt.Row) (social.Webhook, error) {
-		h, err := schema.DecodeWebhookOf(credential[0], id, row)
+		h, err := s.cfg.decode(ctx, credential[0], store.Entry{Key: schema.Webhook(who.User, id), Row: row})
 		return h.Webhook, err
 	}
 	return paging.Owned(s.cfg.Rows, schema.FamilyWebhook, who.User, decode).Page(ctx, pageReq)
@@ -176,11 +191,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, id string, pa
 			if h.Enabled, h.Reason = *patch.Enabled, ""; !h.Enabled {
 				h.Reason = disabledByOwner
 			}
-			authorized, err := lookup.Authorize(tx, s.cfg.Rows, who)
-			if err != nil {
-				return social.Webhook{}, err
-			}
-			fields = append(fields, authorized, schema.Text(schema.FieldWebhookDisabled, h.Reason))
+			set(schema.FieldWebhookDisabled, []byte(h.Reason))
 		}
 		if err := s.check(who, &h.Webhook, wanted); err != nil {
 			return social.Webhook{}, err
@@ -192,7 +203,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, id string, pa
 				return social.Webhook{}, err
 			}
 		}
-		return h.Webhook, s.change(tx, who, id, fields, ms...)
+		return h.Webhook, s.change(tx, who, h, fields, ms...)
 	})
 }
 
@@ -215,10 +226,19 @@ func (s *Service) listening(ctx context.Context, user, id string, channels []str
 	return ms, nil
 }
 
-// change writes fields of a webhook, with more mutations in the same write. It writes
-// even if nothing changes, so that the reply can say how many copies there are.
-func (s *Service) change(ctx context.Context, who social.Identity, id string, fields []store.FieldValue, more ...store.Mutation) error {
-	return s.write(ctx, append(more, schema.Set(schema.Webhook(who.User, id), fields...))...)
+// change writes fields of a webhook, with more mutations in the same write. It writes even if nothing changes, so that
+// the reply can say how many copies there are. Whoever leaves a webhook enabled becomes its issuer.
+func (s *Service) change(
+	ctx context.Context, who social.Identity, h schema.Hook, fields []store.FieldValue, more ...store.Mutation,
+) error {
+	if h.Enabled {
+		issued, err := s.cfg.issuers().Fields(ctx, who)
+		if err != nil {
+			return err
+		}
+		fields = append(fields, issued...)
+	}
+	return s.write(ctx, append(more, schema.Set(schema.Webhook(who.User, h.ID), fields...))...)
 }
 
 // Delete deletes one of who's webhooks, which ends its deliveries. It does nothing if there is
@@ -256,7 +276,7 @@ func (s *Service) Rotate(ctx context.Context, who social.Identity, id, key strin
 			keys = h.Keys
 		}
 		h.Secret = secretText(signingKey(s.cfg.Secrets, id, keys.Current))
-		return h.Webhook, s.change(tx, who, id, []store.FieldValue{{ID: schema.FieldWebhookKeys, Value: schema.EncodeWebhookKeys(keys)}})
+		return h.Webhook, s.change(tx, who, h, []store.FieldValue{{ID: schema.FieldWebhookKeys, Value: schema.EncodeWebhookKeys(keys)}})
 	})
 }
 

@@ -48,7 +48,7 @@ func TestEvidenceOutlivesABlockAndItsAccountForALimitedTime(t *testing.T) {
 		w.Refused(404, "")(w.As("mia", 0).Report(ctx, social.NewReport{Post: threat, Reason: "not mine"}))
 		w.Equal("", report(w, "bob", social.NewReport{Post: threat}).Text)
 		report(w, "bob", social.NewReport{User: id})
-		w.Succeeds(ada.DeleteUser(ctx, client.Me))
+		w.Succeeds(ada.DeleteUser(ctx, client.Me, simcluster.Password))
 		w.Settle()
 		w.Refused(404, "")(w.As("mia", 0).LoadMedia(ctx, social.MediaURL(unattached, false), io.Discard))
 
@@ -134,7 +134,7 @@ func TestAPurgedPictureLeavesEveryNodeAndCannotReturn(t *testing.T) {
 		_, copied := shows(w, "bob", 1, client.NewPost{})
 		time.Sleep(simcluster.BackupEvery + time.Minute)
 		w.Succeeds(w.Operator().Moderate(ctx, social.NewAction{Action: social.ActRemove, Post: post, Reason: "illegal"}))
-		w.Succeeds(w.As("ada", 0).DeleteUser(ctx, client.Me))
+		w.Succeeds(w.As("ada", 0).DeleteUser(ctx, client.Me, simcluster.Password))
 		holders := func() []int {
 			return slices.DeleteFunc([]int{4, 3, 2, 1, 0}, func(i int) bool { return w.BlockCount(i) == 0 })
 		}

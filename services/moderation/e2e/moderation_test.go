@@ -205,9 +205,9 @@ func TestModeratorsCanOnlyModerateLowerRoles(t *testing.T) {
 		admin, mia, bob := w.As("ada", 0), w.As("mia", 0), w.As("bob", 0)
 		for _, target := range []string{"@ada", "@mia"} {
 			forbidden(mia.Moderate(ctx, social.NewAction{Action: social.ActRestore, User: target}))
-			forbidden(mia.GiveResetCode(ctx, target, false))
+			forbidden(mia.GiveResetCode(ctx, target, social.StaffReset{}))
 		}
-		forbidden(mia.GiveResetCode(ctx, "@bob", true))
+		forbidden(mia.GiveResetCode(ctx, "@bob", social.StaffReset{TwoFactor: true}))
 		forbidden(mia.SetRole(ctx, "@mia", social.RoleAdmin))
 		forbidden(mia.ChangeSettings(ctx, social.SettingsPatch{}))
 		forbidden(bob.AuditLog(ctx, social.PageRequest{}))
@@ -218,7 +218,8 @@ func TestModeratorsCanOnlyModerateLowerRoles(t *testing.T) {
 		w.Succeeds(bob.Report(ctx, social.NewReport{User: "@mia", Reason: "unfair"}))
 		w.Equal("[] unfair", waitingReports(w, 0), testenv.Must(admin.Reports(ctx, social.ReportOpen, social.PageRequest{})).Items[0].Reason)
 
-		code := testenv.Must(mia.GiveResetCode(ctx, "@bob", false))
+		forbidden(mia.GiveResetCode(ctx, "@bob", social.StaffReset{}))
+		code := testenv.Must(admin.GiveResetCode(ctx, "@bob", social.StaffReset{}))
 		w.Succeeds(admin.SetRole(ctx, "@bob", social.RoleAdmin))
 		w.Refused(404, "code")(mia.ResetPassword(ctx, code.Code, "taken over at last"))
 		warning := social.NewAction{Action: social.ActWarn, User: "@mia", Reason: "be fair", Key: "once"}
@@ -229,7 +230,7 @@ func TestModeratorsCanOnlyModerateLowerRoles(t *testing.T) {
 		post := testenv.Must(bob.Post(ctx, client.NewPost{Text: "by an admin"}))
 		forbidden(admin.SetRole(ctx, "@bob", social.RoleMember))
 		forbidden(admin.SetRole(ctx, "@bob", social.RoleModerator))
-		forbidden(admin.GiveResetCode(ctx, "@bob", true))
+		forbidden(admin.GiveResetCode(ctx, "@bob", social.StaffReset{TwoFactor: true}))
 		forbidden(admin.Moderate(ctx, social.NewAction{Action: social.ActSuspend, User: "@bob", Reason: "a rival"}))
 		forbidden(admin.Moderate(ctx, social.NewAction{Action: social.ActRemove, Post: post.ID, Reason: "a rival"}))
 		w.Succeeds(admin.SetRole(ctx, "@bob", social.RoleAdmin)) // a repeated request

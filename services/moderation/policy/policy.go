@@ -36,7 +36,7 @@ const (
 // Service applies the rules. All its fields but Version, PublicURL, Sharing and Save are required. It is safe for
 // concurrent use.
 type Service struct {
-	// Secrets and Cluster, which returns its ID, are needed for the first admin's link.
+	// Secrets and Cluster, which returns its ID, are needed for the operator's invitations and the first admin's link.
 	Secrets *secrets.Keyring
 	Cluster func() string
 

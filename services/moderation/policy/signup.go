@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/platform/issuers"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
@@ -106,7 +107,8 @@ func (s *Service) checkMode(ctx context.Context, mode social.SignUpMode, code st
 		}
 	}
 	invite, err = s.Invite(ctx, code)
-	if social.KindOf(err) == social.NotFound || err == nil && (invite.Uses >= invite.MaxUses || !s.Now().Before(invite.ExpiresAt)) {
+	admits := invite.Uses < invite.MaxUses && s.Now().Before(invite.ExpiresAt) && invite.EndedBy == ""
+	if social.KindOf(err) == social.NotFound || err == nil && !admits {
 		err = errNoInvite
 	}
 	return invite, err
@@ -126,28 +128,42 @@ func (s *Service) Invite(ctx context.Context, code string) (social.Invite, error
 	if !rows[0].Exists() {
 		return social.Invite{}, social.Errorf(social.NotFound, "there is no such invitation")
 	}
-	invite, err := schema.DecodeDocument[social.Invite](rows[0])
-	if err == nil {
-		invite.Uses, err = s.Rows.Count(ctx, uses(invite))
+	invites, err := s.invitesIn(ctx, []store.Entry{{Key: key, Row: rows[0]}})
+	if err != nil {
+		return social.Invite{}, err
 	}
-	return invite, err
+	return invites[0], nil
 }
 
 // Invites lists the invitations with their uses, newest first.
 func (s *Service) Invites(ctx context.Context, pageReq social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
-	page, coverage, err := paging.Documents[social.Invite](ctx, s.Rows, schema.Invite(""), pageReq, nil)
-	if err != nil {
-		return page, coverage, err
+	rows, coverage, err := paging.Index(ctx, s.Rows, schema.Invite(""), pageReq,
+		func(e store.Entry) (store.Entry, error) { return e, nil }, nil)
+	page := social.Page[social.Invite]{Next: rows.Next}
+	if err == nil {
+		page.Items, err = s.invitesIn(ctx, rows.Items)
 	}
-	ranges := make([]store.Range, len(page.Items))
-	for i, invite := range page.Items {
+	return page, coverage, err
+}
+
+// Issuers returns the service that knows the issuers of invitations.
+func (s *Service) Issuers() issuers.Service { return issuers.Service{Rows: s.Rows, Secrets: s.Secrets} }
+
+// invitesIn returns the invitations in some rows, with their uses.
+func (s *Service) invitesIn(ctx context.Context, entries []store.Entry) ([]social.Invite, error) {
+	invites, err := s.Issuers().Invitations(ctx, entries)
+	if err != nil {
+		return nil, err
+	}
+	ranges := make([]store.Range, len(invites))
+	for i, invite := range invites {
 		ranges[i] = uses(invite)
 	}
 	counts, err := s.Rows.CountMany(ctx, ranges)
 	for i, n := range counts {
-		page.Items[i].Uses = n
+		invites[i].Uses = n
 	}
-	return page, coverage, err
+	return invites, err
 }
 
 func uses(i social.Invite) store.Range {

@@ -12,9 +12,9 @@ import (
 // choices counts the places in services and node that choose a consistency level. Before you raise a
 // number, read "Consistency levels" in services/DESIGN.md.
 var choices = map[string]int{
-	"consistency.Brief":           8,
+	"consistency.Brief":           9,
 	"consistency.Confirm":         23,
-	"consistency.Confirming":      7,
+	"consistency.Confirming":      8,
 	"consistency.Everyone":        41,
 	"consistency.FromAll":         4,
 	"consistency.GetConfirmed":    16,

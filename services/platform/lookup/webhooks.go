@@ -8,6 +8,7 @@ import (
 )
 
 // Webhooks returns the enabled webhooks of a user.
+// Only their sender checks their issuers, which may be in another partition.
 func Webhooks(ctx context.Context, rows store.Rows, user string) ([]schema.Hook, error) {
 	found, err := rows.Scan(ctx, schema.Of(schema.FamilyWebhook, user, "", false, 500))
 	if err != nil || len(found) == 0 {
@@ -19,11 +20,11 @@ func Webhooks(ctx context.Context, rows store.Rows, user string) ([]schema.Hook,
 	}
 	var hooks []schema.Hook
 	for _, e := range found {
-		h, err := schema.DecodeWebhookOf(credential[0], schema.Other(e.Key), e.Row)
+		h, err := schema.DecodeWebhook(schema.Other(e.Key), e.Row)
 		if err != nil {
 			return nil, err
 		}
-		if h.Enabled {
+		if h.Enabled && schema.IsAuthorized(e.Row, credential[0]) {
 			hooks = append(hooks, h)
 		}
 	}

@@ -85,7 +85,11 @@ var (
 	FieldLastPasskey = field(Field{Number: 13, Name: "latest passkey"}, FamilyCredential)
 	// Its former server had the password checked elsewhere.
 	FieldMailPassword = field(Field{Number: 14, Name: "gets a password by email"}, FamilyCredential)
-	FieldContact      = field(Field{Number: 70, Name: "URI and inbox"}, FamilyCredential) // see Contact
+	// The Mark of the latest logout everywhere, which a new password includes.
+	FieldLoggedOut = field(Field{Number: 15, Name: "latest logout everywhere", Feature: Issuers}, FamilyCredential)
+	// The Mark of the latest demotion or suspension.
+	FieldDemoted = field(Field{Number: 16, Name: "latest demotion", Feature: Issuers}, FamilyCredential)
+	FieldContact = field(Field{Number: 70, Name: "URI and inbox"}, FamilyCredential) // see Contact
 	// The social.Languages of the request that entered the address.
 	FieldMailLanguages = field(Field{Number: 115, Name: "languages of email"}, FamilyCredential)
 	// Set while the account is being restored.
@@ -113,6 +117,10 @@ var (
 	FamilyRevoked = family(Kind{Number: 10, Name: "revoked tokens", Key: Parts{userID("user"), label("token")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true, Essential: true,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(secret), Access: Restricts})
+	FamilyDistrusted = family(Kind{Number: 196, Name: "revoked log-ins", Key: Parts{userID("user"), label("token")},
+		Origin: source, Lifetime: withAccount, Handler: leader, Sync: everyChange, Private: true, Cached: true,
+		Essential: true, Export: notExported(secret), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true},
+		Feed: notFed(secret), Access: Restricts, Feature: Issuers})
 	FamilyLogIn = family(Kind{Number: 14, Name: "log-ins", Key: Parts{userID("user"), label("token")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Essential: true,
 		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})

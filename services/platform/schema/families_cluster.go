@@ -54,6 +54,9 @@ var (
 	// The FieldReset under which the owner enabled the row or, on a credential, the email address.
 	FieldAuthorized = field(Field{Number: 116, Name: "authorized after", DecidesAccess: true},
 		FamilyCredential, FamilyAccessKey, FamilyWorkerToken, FamilyWebhook, FamilyJob, FamilyPasskey, FamilyIdentity)
+	// An Issuer. On a credential it is that of the latest reset code from staff.
+	FieldIssuer = field(Field{Number: 117, Name: "issuer", Feature: Issuers},
+		FamilyCredential, FamilyAccessKey, FamilyWorkerToken, FamilyWebhook, FamilyJob, FamilyAutoDelete, FamilyInvite)
 	FieldQuiet = field(Field{Number: 120, Name: "not announced"},
 		FamilyUser, FamilyCredential, FamilyReach, FamilyFollowing, FamilyApplied, FamilyBlock, FamilyPost, FamilyAuthorPost, FamilyEdit, FamilyLiked, FamilyReposted, FamilyVote, FamilyPinned, FamilySignUpSent, FamilyReportSent) // marks a write that is announced to nobody: see Quietly
 	FieldPosition = field(Field{Number: 121, Name: "position on the former server"},

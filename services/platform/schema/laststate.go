@@ -105,6 +105,9 @@ func NewLastState(user string, credential crdt.Row) (LastState, error) {
 	for field, value := range map[uint8]string{FieldHash: c.PHC, FieldFactor: c.Factor + c.LastPasskey, FieldEmail: ResetAddress(credential)} {
 		s.Grants = append(s.Grants, digest(Credential(user), field, value))
 	}
+	if mark := TextOf(credential, FieldLoggedOut); mark != "" {
+		s.Grants = append(s.Grants, digest(Credential(user), FieldLoggedOut), digest(Credential(user), FieldLoggedOut, mark))
+	}
 	return s, err
 }
 
@@ -179,6 +182,12 @@ func (s LastState) has(grant uint32) bool {
 // HadCredential reports whether FieldHash, FieldFactor or FieldEmail is known to have had a value. That of FieldFactor is followed by FieldLastPasskey.
 func (s LastState) HadCredential(user string, field uint8, value string) bool {
 	return s.has(digest(Credential(user), field, value))
+}
+
+// WasLoggedOutSince reports whether the account is known to have been logged out everywhere after a credential was saved.
+func (s LastState) WasLoggedOutSince(user string, saved crdt.Row) bool {
+	hasMark := s.has(digest(Credential(user), FieldLoggedOut))
+	return hasMark && !s.HadCredential(user, FieldLoggedOut, TextOf(saved, FieldLoggedOut))
 }
 
 // Had reports whether a row that grants access is known to have existed.

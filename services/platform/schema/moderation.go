@@ -99,6 +99,12 @@ func ActionsInSlot(user, after string, limit int) store.Range {
 	return store.Range{Slot: slot(user), Family: FamilyAction, After: after, Reverse: true, Limit: limit}
 }
 
+// ActionsSince selects the entries of the audit log in the slot of an id that are not older than it, oldest first.
+func ActionsSince(id string, limit int) store.Range {
+	const timeChars = 10
+	return store.Range{Slot: slot(id), Family: FamilyAction, After: id[:min(len(id), timeChars)], Limit: limit}
+}
+
 // ModerationNote is the key of a note on an account. Its value is a Document of a social.ModerationNote.
 func ModerationNote(user, id string) store.Key { return pair(FamilyModerationNote, user, id) }
 

@@ -27,4 +27,6 @@ func Grant(user, token string) store.Key { return pair(FamilyGrant, user, token)
 type GrantRecord struct {
 	App        social.AuthorizedApp `json:"app"`
 	Generation string               `json:"generation,omitempty"` // of its token
+	// AuthorizedBy is that of its token.
+	AuthorizedBy string `json:"authorized_by,omitempty"`
 }

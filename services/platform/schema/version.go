@@ -41,6 +41,12 @@ var TimedRemovals = feature(Feature{
 	Name: "removals that win over earlier follows, likes and blocks", Version: 7, Before: written,
 })
 
+// Issuers is FieldIssuer, and the events that are compared with it. Until it is enabled, only a reset disables what
+// an account has created.
+var Issuers = feature(Feature{
+	Name: "keys, webhooks and invitations that end with their issuers", Version: 7, Before: omitted,
+})
+
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 

@@ -128,15 +128,6 @@ func EncodeWebhookKeys(k WebhookKeys) []byte {
 // EncodeWebhookEvents returns the value of FieldWebhookEvents.
 func EncodeWebhookEvents(events []string) []byte { return encode(events) }
 
-// DecodeWebhookOf is DecodeWebhook with the credential of its account, whose reset disables it.
-func DecodeWebhookOf(credential crdt.Row, id string, row crdt.Row) (Hook, error) {
-	h, err := DecodeWebhook(id, row)
-	if h.Enabled && !IsAuthorized(row, credential) {
-		h.Enabled, h.Reason = false, social.DisabledByRecovery
-	}
-	return h, err
-}
-
 // DecodeWebhook reads the row of a webhook.
 func DecodeWebhook(id string, row crdt.Row) (Hook, error) {
 	value, err := birthValue(row)

@@ -20,7 +20,10 @@ const (
 	Certificate    Group = "certificate"     // of --acme, and the account at its authority
 )
 
-// Groups returns all groups.
+// OfOperator is what the operator token has created. Every rotation replaces it, apart from Generation.Spares.
+const OfOperator Group = "operator"
+
+// Groups returns the groups that an operator can choose.
 func Groups() []Group { return []Group{LogIns, APIKeys, FederationKeys, PushKey, Certificate} }
 
 // Generation is a secret that the cluster has or had. It is stored as CBOR.
@@ -28,6 +31,8 @@ type Generation struct {
 	Secret   Secret    `cbor:"1,keyasint"`
 	Since    time.Time `cbor:"2,keyasint"` // when it came into use; zero for the first
 	Replaces []Group   `cbor:"3,keyasint"` // what was not kept from the earlier ones
+	// Spares has the IDs of what is kept of OfOperator.
+	Spares []string `cbor:"4,keyasint,omitempty"`
 }
 
 // Set is the secrets of a node at one moment. It is never modified.
@@ -59,6 +64,17 @@ func (s *Set) Kept(g Group) []Secret { return s.from(s.first(g)) }
 func (s *Set) Keeps(id string, g Group) bool {
 	return slices.ContainsFunc(s.Kept(g), func(secret Secret) bool { return secret.ID() == id })
 }
+
+// KeepsSince is Keeps for something that was created at a time, which decides if the ID is not known.
+func (s *Set) KeepsSince(id string, created time.Time, g Group) bool {
+	if id == "" {
+		return s.first(g) == 0 || !created.Before(s.Oldest(g).Since)
+	}
+	return s.Keeps(id, g)
+}
+
+// Spares reports whether the latest rotation that has replaced OfOperator has kept an ID.
+func (s *Set) Spares(id string) bool { return slices.Contains(s.Oldest(OfOperator).Spares, id) }
 
 // All returns every secret, the current one first. They are for decrypting.
 func (s *Set) All() []Secret { return s.from(0) }
@@ -127,10 +143,18 @@ func (k *Keyring) Load() *Set { return k.set.Load() }
 // Store replaces the secrets.
 func (k *Keyring) Store(s *Set) { k.set.Store(s) }
 
-// IsOperatorToken reports whether a token is the operator token of an accepted secret. It takes the
+// operating returns Accepted without the previous secret. What its token created now would outlive the rotation.
+func (s *Set) operating() []Secret {
+	if n := len(s.History); n > 1 && s.Other != nil && *s.Other == s.History[n-2].Secret {
+		return []Secret{s.Current()}
+	}
+	return s.Accepted()
+}
+
+// IsOperatorToken reports whether a token is the operator token of the current or the next secret. It takes the
 // same time for all tokens that look like one.
 func (k *Keyring) IsOperatorToken(token string) bool {
-	return strings.HasPrefix(token, operatorPrefix) && slices.ContainsFunc(k.Load().Accepted(), func(s Secret) bool {
+	return strings.HasPrefix(token, operatorPrefix) && slices.ContainsFunc(k.Load().operating(), func(s Secret) bool {
 		return subtle.ConstantTimeCompare([]byte(token), []byte(s.OperatorToken())) == 1
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/ratelimit"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -115,6 +116,8 @@ type Service struct {
 	Jobs          Jobs
 	Now           func() time.Time
 
+	// Secrets is needed if applications log their users in.
+	Secrets *secrets.Keyring
 	// Limit limits the posts that an account schedules by importing them.
 	Limit *ratelimit.Limiter
 	// Federation finds accounts of other servers.

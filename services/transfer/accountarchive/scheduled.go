@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/services/platform/issuers"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -75,7 +76,12 @@ func (s *Service) exportJob(ctx context.Context, out *writer, who social.Identit
 		}
 	}
 	l := scheduledLine{Type: typeScheduled, ID: job.ID, NewPost: n, Mentioned: n.Names}
-	if job.Queue == social.PostsQueue && schema.IsAuthorized(rows[0], rows[1]) {
+	check := issuers.Service{Rows: s.Rows, Secrets: s.Secrets}
+	ended, err := check.Ended(ctx, social.AccessScheduledPost, rows[1], store.Entry{Key: keys[0], Row: rows[0]})
+	if err != nil {
+		return err
+	}
+	if job.Queue == social.PostsQueue && ended == "" {
 		l.PublishAt = job.RunAt
 	}
 	if n.Poll != nil {

@@ -71,7 +71,7 @@ var accounts = []check{
 		`app_token: POST /api/v1/accounts {"username":"cyd","password":"$password","agreement":true}`,
 	}},
 	rivals{`PATCH /v1/users/$me {"username":"dan"}`, `other: PATCH /v1/users/$other {"username":"dan"}`},
-	repeat{send: each{`DELETE /v1/users/$me`}, read: `visitor: GET /v1/users/$me`, shows: gone},
+	repeat{send: each{`DELETE /v1/users/$me {"password":"$password"}`}, read: `visitor: GET /v1/users/$me`, shows: gone},
 	exactly{times: 1, send: each{
 		`PUT /v1/users/$me/password {"current_password":"$password","new_password":"password $n"}`,
 		`visitor: POST /v1/password-resets/$reset_code {"new_password":"password $n"}`,
@@ -652,7 +652,7 @@ var exempt = map[string]each{
 		`PUT /v1/cluster/sso/links/{account}`, `DELETE /v1/cluster/sso/links/{account}`,
 		`POST /v1/sso/links`, `POST /v1/users/{user}/sso/unlink`, `PUT /v1/cluster/sso`, `DELETE /v1/cluster/sso`,
 	},
-	"it checks the password, and then is DELETE /v1/users/{user}":                              {`POST /v1/users/{user}/deletion`},
+	"it is DELETE /v1/users/{user}": {`POST /v1/users/{user}/deletion`},
 	"if an older position wins, changes are only delivered again, which consumers must expect": {`POST /v1/changes/groups/{name}`},
 	"it needs a trending link, and then does what the routes for tags and posts do":            {adminTrends + `links/{id}/approve`, adminTrends + `links/{id}/reject`},
 	"it writes nothing": {

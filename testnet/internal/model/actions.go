@@ -247,7 +247,8 @@ func (p *Player) DeleteUsers(ctx context.Context, n int) error {
 	for range n {
 		user, _ := p.some()
 		err := p.perform(ctx, user, "delete user "+user, true,
-			once(func(c *client.Client) error { return c.DeleteUser(ctx, user) }, http.StatusNotFound, http.StatusUnauthorized),
+			once(func(c *client.Client) error { return c.DeleteUser(ctx, user, p.passwords[user]) },
+				http.StatusNotFound, http.StatusUnauthorized),
 			func() { p.Model.deleteUser(user) })
 		if err != nil {
 			return err

@@ -109,7 +109,7 @@ func TestADeletedAccountComesBackAsItWasAndNobodyIsNotifiedAgain(t *testing.T) {
 	simulate(t, func(w *world) {
 		c := w.populate()
 		before, backup, oldLogIn := c.shown(), w.backUp(), c.ada
-		w.do(c.ada.DeleteUser(w.ctx, client.Me))
+		w.do(c.ada.DeleteUser(w.ctx, client.Me, password))
 		sent := w.hooks.Load()
 		done := w.restore(backup, "ada") // at once: it waits for the clean-up
 		w.equal("ada true 6 2 2 0", done.Username, done.Deleted, done.Posts, done.Following, done.Followers, done.Requested)
@@ -125,7 +125,7 @@ func TestADeletedAccountComesBackAsItWasAndNobodyIsNotifiedAgain(t *testing.T) {
 		w.equal("0", w.restore(backup, "ada").Rows)
 		c.showsAgain(before)
 
-		w.do(c.ada.DeleteUser(w.ctx, client.Me))
+		w.do(c.ada.DeleteUser(w.ctx, client.Me, password))
 		w.settle()
 		w.equal("[]", names(c.bob.Followers(w.ctx, client.Me, page)))
 	})
@@ -135,7 +135,7 @@ func TestAnInterruptedRestoreOfAnAccountIsCompletedByRepeatingIt(t *testing.T) {
 	simulate(t, func(w *world) {
 		c := w.populate()
 		before, backup := c.shown(), w.backUp()
-		w.do(c.ada.DeleteUser(w.ctx, client.Me))
+		w.do(c.ada.DeleteUser(w.ctx, client.Me, password))
 		w.settle()
 		for allowed := 1; ; allowed++ { // each attempt gets one step further, and loses the last reply
 			steps := 0
@@ -182,9 +182,9 @@ func TestWhatOthersHaveEndedSinceTheBackupStaysEnded(t *testing.T) {
 		must(w.operator(1).Moderate(ctx, social.NewAction{Action: social.ActRemove, Post: rude.ID, Reason: "rude"}))
 		must(w.operator(1).SetRole(ctx, c.ada.id, social.RoleMember))
 		w.settle()
-		w.do(c.ada.DeleteUser(ctx, client.Me))
+		w.do(c.ada.DeleteUser(ctx, client.Me, password))
 		w.settle()
-		w.do(gone.DeleteUser(ctx, client.Me))
+		w.do(gone.DeleteUser(ctx, client.Me, password))
 		for range 2 {
 			w.notes(w.restore(backup, "ada"), `"following" were left out`, `"post" were left out`)
 			ada := w.logIn("ada")
@@ -229,7 +229,7 @@ func TestAnAccountIsRestoredOnlyWithAFreeNameAndWhileAllNodesAreUp(t *testing.T)
 		ada := w.signUp("ada")
 		w.post(ada, client.NewPost{Text: "the first"})
 		backup := w.backUp()
-		w.do(ada.DeleteUser(w.ctx, client.Me))
+		w.do(ada.DeleteUser(w.ctx, client.Me, password))
 		w.settle()
 		namesake := w.signUp("ada")
 		refusal := func(r client.AccountChoice, want string) {
@@ -281,7 +281,7 @@ func TestARestoreDoesNotUndoWhatModeratorsHaveRemovedSince(t *testing.T) {
 					must(w.operator(1).Moderate(w.ctx, removal))
 				}
 				if isDeleted {
-					w.do(ada.DeleteUser(w.ctx, client.Me))
+					w.do(ada.DeleteUser(w.ctx, client.Me, password))
 				}
 				time.Sleep(2 * time.Minute)
 				w.restore(backup, "ada")

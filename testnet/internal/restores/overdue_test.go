@@ -86,7 +86,7 @@ func TestAScheduledPostOfARestoredAccountWaitsIfItHasComeDue(t *testing.T) {
 		ada := w.signUp("ada")
 		must(ada.SchedulePost(w.ctx, client.NewPost{Text: "soon", Media: []string{must(ada.Upload(w.ctx, picture(16), "")).ID}}, time.Now().Add(25*time.Second)))
 		backup := w.backUp()
-		w.do(ada.DeleteUser(w.ctx, client.Me))
+		w.do(ada.DeleteUser(w.ctx, client.Me, password))
 		w.settle()
 		w.restore(backup, "ada")
 		ada = w.logIn("ada")

@@ -127,9 +127,13 @@ func (c *cluster) member(name, method, path, token, form string) string {
 	return text
 }
 
-// rotate changes the secret, and then adds a node that never had the old one.
+// rotate changes the secret, keeps what the operator has created, and then adds a node that never had the old one.
 func (c *cluster) rotate(replace ...string) {
-	must(c.operator().RotateSecret(c.Context(), client.NewSecret{Secret: hex.EncodeToString(newSecret[:]), Replace: replace}))
+	rotation := client.NewSecret{Secret: hex.EncodeToString(newSecret[:]), Replace: replace}
+	for _, a := range must(c.operator().Access(c.Context(), social.EndingAll, social.PageRequest{})).Items {
+		rotation.Keep = append(rotation.Keep, a.ID)
+	}
+	must(c.operator().RotateSecret(c.Context(), rotation))
 	for c.secret = newSecret; must(c.operator().Secret(c.Context())).Rotation != nil; {
 		time.Sleep(100 * time.Millisecond)
 	}
@@ -275,7 +279,7 @@ func TestTheOldSecretMakesNoValidToken(t *testing.T) {
 				t.Errorf("%s is accepted", what)
 			}
 		}
-		code := must(thief.operator().GiveResetCode(ctx, "@ada", false)).Code
+		code := must(thief.operator().GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true})).Code
 		if err := c.as("").ResetPassword(ctx, code, "the thief's password"); client.StatusOf(err) != http.StatusNotFound {
 			t.Errorf("a reset code: %v", err)
 		}
