@@ -86,7 +86,11 @@ func operatorLogsOut(t *testing.T, s *browsertest.Fixture) {
 
 func devices(t *testing.T, s *browsertest.Fixture) {
 	a := s.Join(t, "forgetful")
-	a.Call("POST", "/v1/sessions", map[string]string{"username": "forgetful", "password": "a long password", "device": "Old phone"})
+	login := map[string]string{"username": "forgetful", "password": "a long password", "device": "Old phone"}
+	phone := &browsertest.Account{T: t, URL: a.URL, Token: fmt.Sprint(a.Call("POST", "/v1/sessions", login)["token"])}
+	for _, name := range []string{"My backups", "Unknown"} {
+		phone.Call("POST", "/v1/users/me/keys", map[string]string{"description": name})
+	}
 	outside := &browsertest.Account{T: t, URL: a.URL}
 	app := outside.Call("POST", "/api/v1/apps", map[string]string{"client_name": "Reader app", "redirect_uris": "urn:ietf:wg:oauth:2.0:oob"})
 	outside.Call("POST", "/oauth/token", map[string]any{
@@ -100,7 +104,12 @@ func devices(t *testing.T, s *browsertest.Fixture) {
 	p.Until(`!document.querySelector('#devices').textContent.includes('Reader app')`)
 	p.Shows("#devices li", "Old phone")
 	p.Run(`[...document.querySelectorAll('#devices li')].find(n => n.textContent.includes('Old phone')).querySelector('button').click()`)
+	p.Shows("dialog #ending", "Unknown")
+	p.CheckLayout("settings-ending")
+	p.Run(`[...document.querySelectorAll('#ending label')].find(n => n.textContent.includes('My backups')).click()`)
+	p.Send("dialog")
 	p.Until(`document.querySelectorAll('#devices li').length === 1`)
+	p.Until(`[...document.querySelectorAll('#access li:has(.pill) strong')].map(n => n.textContent).join() === 'Unknown'`)
 }
 
 func profileImages(t *testing.T, s *browsertest.Fixture) {

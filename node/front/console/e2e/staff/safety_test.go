@@ -61,7 +61,7 @@ func removingAndPurging(s *browsertest.Fixture, mia, ada, bob *browsertest.Accou
 	bob.PostPicture("Illegal", nil)
 	ada.PostPicture("The same picture", nil)
 	ada.Call("POST", "/v1/reports", map[string]string{"post": bob.Newest().ID, "reason": "legal"})
-	bob.Call("DELETE", "/v1/users/me", nil)
+	bob.Call("DELETE", "/v1/users/me", map[string]string{"password": "a long password"})
 	p.Reload()
 	p.Visible("img.evidence")
 	p.CheckLayout("deleted-account")

@@ -20,7 +20,7 @@ type Arguments<I> = Record<never, never> extends I ? [input?: I, options?: Optio
 
 /** Fills a path's parameters from an object, and makes a query of its other members. */
 export function urlOf(path: keyof paths, parameters: object = {}) {
-  const rest = new Map(Object.entries(parameters).filter(([, value]) => value !== undefined && value !== ''));
+  const rest = new Map(Object.entries(parameters).filter(([, value]) => value !== undefined && String(value) !== ''));
   const filled = path.replace(/\{(\w+)\}/g, (_, name: string) => {
     const value = encodeURIComponent(rest.get(name));
     rest.delete(name);

@@ -7,7 +7,7 @@ import { date, t } from '../core/i18n';
 import { profilePath } from '../core/links';
 import { type Pages, useLoad } from '../core/load';
 import { isAdmin, viewer, viewerID } from '../core/session';
-import type { User } from '../core/types';
+import type { Schemas, User } from '../core/types';
 import { managesAccounts } from '../store/community';
 import { Button } from '../ui/button';
 import { Secret } from '../ui/clipboard';
@@ -117,10 +117,9 @@ function History({ user }: { user: string }) {
 }
 
 function Password({ user }: { user: string }) {
-  const [link, setLink] = useState('');
+  const [code, setCode] = useState<Schemas['ResetCode']>();
   async function reset(hasTwoFactor: boolean) {
-    const { url } = await api.post('/v1/moderation/users/{user}/reset', { user, two_factor: hasTwoFactor });
-    setLink(location.origin + url);
+    setCode(await api.post('/v1/moderation/users/{user}/reset', { user, two_factor: hasTwoFactor }));
     await reloadAll();
   }
   if (!managesAccounts.value) return null;
@@ -138,10 +137,11 @@ function Password({ user }: { user: string }) {
         )}
       </div>
       <div role="status">
-        {link && (
+        {code?.mailed && <p>{t('The link was sent to the account’s email address.')}</p>}
+        {code?.url && (
           <>
             <p>{t('Send this link to the account’s owner only. It is valid for 24 hours.')}</p>
-            <Secret text={link} />
+            <Secret text={location.origin + code.url} />
           </>
         )}
       </div>

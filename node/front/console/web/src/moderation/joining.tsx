@@ -115,19 +115,21 @@ function Rules({ settings, save }: { settings: Settings; save: SaveSettings }) {
   );
 }
 
-function Invite({ invite: { code, url, uses, max_uses: most, expires_at: expiry } }: { invite: Schemas['Invite'] }) {
+function Invite({ invite }: { invite: Schemas['Invite'] }) {
+  const { code, url, uses, max_uses: most, expires_at: expiry, ended_by: endedBy } = invite;
   const link = location.origin + url;
   const buttons = (
     <>
       <Button class="small" onClick={() => copy(link)}>
         {t('Copy')}
       </Button>
+      {endedBy && <Change act={() => api.put('/v1/access/{access}/enabled', { access: `invitation~${code}` })}>{t('Enable')}</Change>}
       <Change act={() => api.delete('/v1/moderation/invites/{code}', { code })}>{t('Revoke')}</Change>
     </>
   );
   return (
     <Row buttons={buttons}>
-      <code dir="ltr">{link}</code>
+      <code dir="ltr">{link}</code> {endedBy && <span class="pill">{t('Disabled')}</span>}
       <Facts>
         {plural(most, '{uses} of {count} use', '{uses} of {count} uses', { uses })}
         {t('expires {date}', { date: date(expiry) })}

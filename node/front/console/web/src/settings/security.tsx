@@ -13,6 +13,7 @@ import { Form, Input, Submit, type Values } from '../ui/form';
 import { Await } from '../ui/page';
 import { say } from '../ui/toast';
 import { proof, signOn } from '../welcome/tickets';
+import { askToKeep } from './ending';
 import { Group, Row } from './parts';
 import { Passkeys } from './passkeys';
 import { PasswordProof, useSecurity, withPassword } from './proof';
@@ -130,7 +131,9 @@ function Protections({ security, reload }: { security: Schemas['Security']; relo
 function PasswordForm() {
   const username = viewer.value?.username ?? '';
   async function change({ current_password = '', new_password = '' }: Values, form: HTMLFormElement) {
-    await api.put('/v1/users/{user}/password', { user: 'me', body: { current_password, new_password } });
+    const keep = await askToKeep(t('Change password'), 'all');
+    if (!keep) return;
+    await api.put('/v1/users/{user}/password', { user: 'me', body: { current_password, new_password, keep } });
     proof.value = undefined;
     // That has ended this session too. With two-factor authentication, the login form follows.
     await logIn({ username, password: new_password }).catch(endSession);

@@ -1,6 +1,6 @@
 // Logging out of the account in use, or of all that this browser has.
 
-import { api } from '../core/api';
+import type { ComponentChildren } from 'preact';
 import { draftNames } from '../core/drafts';
 import { ignore } from '../core/http';
 import { list, plural, t } from '../core/i18n';
@@ -54,24 +54,32 @@ async function logOut(ids: string[], keepsDrafts: boolean) {
   if (!(await ending)) say(t('The session will be ended as soon as the server can be reached.'));
 }
 
+/** How to end the other sessions too, and the fields that this needs. */
+interface Everywhere {
+  end: (values: Values) => Promise<unknown>;
+  fields: ComponentChildren;
+}
+
 /** Asks to log out of the account in use, and offers to include the others. If none is in use, it is about all of those. */
-export async function askToLogOut(isEverywhere = false) {
+export async function askToLogOut(everywhere?: Everywhere) {
   await loadQueue().catch(ignore); // without storage, nothing waits
   const member = viewer.peek();
   const [leaving, staying] = member ? [[member], otherUsers()] : [otherUsers(), []];
   const unsent = unsentWarning(leaving);
-  async function submit({ all, keep }: Values) {
-    if (isEverywhere && member?.id === viewerID.peek()) await api.delete('/v1/sessions');
+  async function submit(values: Values) {
+    const { all, keep } = values;
+    if (member?.id === viewerID.peek()) await everywhere?.end(values);
     await logOut(idsOf(all ? [...otherUsers(), ...leaving] : leaving), Boolean(keep)); // the one in use last: other tabs react to that
     if (otherUsers().length > 0) navigate('/login'); // which shows who stays
   }
-  const ownTitle = isEverywhere ? t('Log out everywhere') : t('Log out');
+  const ownTitle = everywhere ? t('Log out everywhere') : t('Log out');
   ask(
     { title: member ? ownTitle : t('Log out of all accounts'), isDangerous: Boolean(unsent) },
     submit,
     <>
       <p>{namesOf(leaving)}</p>
       {unsent && <p>{unsent}</p>}
+      {everywhere?.fields}
       {staying.length > 0 && (
         <>
           <p id="staying">{stayLoggedIn()}</p>
