@@ -113,7 +113,7 @@ func TestANodeShortOfSpaceRefusesUploadsBeforePosts(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 1, simnet.Options{}, func(s *simcluster.Simulation) {
 		ada := s.SignUp(0, "ada")
-		sound := "ID3\x04\x00\x00\x00\x00\x00\x00la"
+		sound := string(sound(100))
 		s.Nodes[0].Blocks.Fill(true) // files must leave free space for rows
 		if got := s.Send(0, ada, "POST", "/v1/media", sound); got.Code != 507 {
 			s.T.Errorf("an upload: %d %s", got.Code, got.Body)

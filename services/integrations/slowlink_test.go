@@ -11,16 +11,16 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 const twoMbit = 2_000_000 / 8 // in bytes per second
 
 // sound returns an audio file whose blocks all differ.
 func sound(size int) []byte {
-	b := make([]byte, size)
+	b := make([]byte, size-len(testenv.Sound(nil)))
 	rand.NewChaCha8([32]byte{}).Read(b)
-	copy(b, "ID3\x04\x00\x00\x00\x00\x00\x00")
-	return b
+	return testenv.Sound(b)
 }
 
 // postsStayPrompt posts through a node while transfer runs, and checks that each post soon has two copies.

@@ -117,12 +117,18 @@ func TestPhotoIsRotatedAndLocationIsRemoved(t *testing.T) {
 	}
 }
 
-func TestVideoIsStoredUnchanged(t *testing.T) {
+func TestARecordingIsStoredWithoutWhatPlaybackDoesNotNeed(t *testing.T) {
 	w := newWorld(t)
-	video := append([]byte("\x00\x00\x00\x18ftypmp42\x00\x00\x00\x00mp42isom"), make([]byte, 600_000)...)
-	m := w.upload(w.ann, video)
-	if m.Type != "video/mp4" || m.PreviewURL != "" || !bytes.Equal(w.load(m.ID, false), video) {
-		t.Errorf("the video became %+v", m)
+	const place = "$GPRMC,4851.5,N,00217.7,E"
+	for _, name := range []string{"red.m4v", "red.mkv", "red.ogv", "voice.mp3", "voice.aac", "voice.flac", "voice.wav"} {
+		file, err := os.ReadFile("testdata/" + name)
+		w.must(err)
+		m := w.upload(w.ann, append(file, "\x00\x00\x00\x21free"+place...))
+		if stored := w.load(m.ID, false); bytes.Contains(stored, []byte(place)) || m.Size != int64(len(stored)) {
+			t.Errorf("%s of %d bytes became %q", name, m.Size, stored)
+		} else if again := w.upload(w.ann, stored); again.Type != m.Type || again.Duration != m.Duration {
+			t.Errorf("%s was %+v, and is %+v when it is imported", name, m, again)
+		}
 	}
 }
 
@@ -176,7 +182,7 @@ func TestAVideoHasAPreviewWhereFFmpegWorks(t *testing.T) {
 		if r, g, _, _ := preview.At(9, 9).RGBA(); r < 0xf000 || g > 0x1000 || preview.Bounds().Size() != image.Pt(m.Width, m.Height) {
 			t.Errorf("the preview of %s is %v, of %v", name, preview.At(9, 9), preview.Bounds())
 		}
-		if m.PreviewURL == "" || m.BlurHash == "" || len(w.load(m.ID, false)) != len(file) {
+		if m.PreviewURL == "" || m.BlurHash == "" || int64(len(w.load(m.ID, false))) != m.Size {
 			t.Errorf("%s became %+v", name, m)
 		}
 		use(ffmpeg + "-that-was-removed")
@@ -192,8 +198,7 @@ func TestDroneFlightPathIsRemovedFromVideo(t *testing.T) {
 	file, err := os.ReadFile("testdata/drone.mp4")
 	w.must(err)
 	m := w.upload(w.ann, file)
-	const place = "48.8N 2.2E "
-	if got, want := w.load(m.ID, false), bytes.Replace(file, []byte(place), make([]byte, len(place)), 1); !bytes.Equal(got, want) {
+	if got, place := w.load(m.ID, false), []byte("48.8N"); !bytes.Contains(file, place) || bytes.Contains(got, place) {
 		t.Errorf("%q became %q", file, got)
 	}
 	w.must(w.Delete(t.Context(), w.ann, m.ID))
@@ -216,6 +221,7 @@ func TestUnsupportedOrOversizedUploadIsRejected(t *testing.T) {
 		"too many pixels":    {large, social.Invalid},
 		"too many bytes":     {append(photo(t, 10, 10), make([]byte, 2<<20)...), social.TooLarge},
 		"a video that is so": {append([]byte("\x00\x00\x00\x18ftypmp42\x00\x00\x00\x00mp42isom"), make([]byte, 2<<20)...), social.TooLarge},
+		"a video, no index":  {[]byte("\x00\x00\x00\x10ftypmp42\x00\x00\x00\x00\x00\x00\x00\x0amdat.."), social.Invalid},
 	} {
 		if _, err := w.Upload(t.Context(), w.ann, bytes.NewReader(c.file), ""); social.KindOf(err) != c.kind {
 			t.Errorf("%s: %v", name, err)
@@ -230,7 +236,7 @@ func TestMediaIsAttachedToPostAndDeletedWithIt(t *testing.T) {
 	w := newWorld(t)
 	ctx, bob := t.Context(), w.signUp("bob")
 	first, second, foreign := w.upload(w.ann, photo(t, 20, 10)), w.upload(w.ann, photo(t, 20, 10)), w.upload(bob, photo(t, 20, 10))
-	sound := w.upload(w.ann, []byte("OggS\x00\x02"))
+	sound := w.upload(w.ann, testenv.Sound([]byte("la")))
 	made, err := w.posts.Create(ctx, w.ann, social.NewPost{Media: []string{first.ID}})
 	w.must(err)
 	for name, ids := range map[string][]string{

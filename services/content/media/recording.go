@@ -16,11 +16,11 @@ import (
 	"grapevine/services/social"
 )
 
-// storeRecording stores video or audio without its metadata and data tracks. detected is the type
+// storeRecording stores what playback needs of video or audio. detected is the type
 // guessed from the start of the file; the tracks determine the final type.
 func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected string, r io.Reader, add keep) (social.Media, error) {
 	kind := playableTypes[detected]
-	file, size, err := s.spool(recordings.Clean(kind, r), s.cfg.MaxBytes)
+	file, size, err := s.spoolCleaned(kind, r)
 	if err != nil {
 		return social.Media{}, err
 	}
@@ -33,15 +33,6 @@ func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected 
 		return social.Media{}, social.InvalidField("file",
 			"is Matroska with a track that browsers cannot play; save it as MP4 or WebM").WithCode(social.CodeFileUnreadable)
 	}
-	dataTracks, err := recordings.DataTracks(kind, file)
-	if errors.Is(err, recordings.ErrUnclear) {
-		return social.Media{}, social.InvalidField("file",
-			"has a data track that may contain location metadata and cannot be removed; re-export the video as MP4").
-			WithCode(social.CodeFileUnreadable)
-	}
-	if err != nil {
-		return social.Media{}, fmt.Errorf("read an upload: %w", err)
-	}
 	m.Type, m.Size, m.Width, m.Height = typeByTracks(kind, info), size, info.Width, info.Height
 	m.Duration = float64(info.Duration.Round(time.Millisecond).Milliseconds()) / 1000
 	m.Silent, m.FrameRate = info.Video && !info.Audio, info.FrameRate
@@ -50,8 +41,33 @@ func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected 
 	}
 	preview := s.videoPreview(ctx, m, file)
 	m.BlurHash, m.PreviewType, m.PreviewSize = preview.BlurHash, preview.Type, int64(len(preview.Data))
-	content := recordings.Blank(io.NewSectionReader(file, 0, size), dataTracks)
-	return add(ctx, m, io.MultiReader(content, bytes.NewReader(preview.Data)))
+	return add(ctx, m, io.MultiReader(io.NewSectionReader(file, 0, size), bytes.NewReader(preview.Data)))
+}
+
+// spoolCleaned is like spool, but keeps only what playback needs. That takes the whole file, since most cameras write
+// its index at the end.
+func (s *Service) spoolCleaned(kind string, r io.Reader) (cleaned *os.File, size int64, err error) {
+	uploaded, _, err := s.spool(r, s.cfg.MaxBytes)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer discard(uploaded)
+	if cleaned, _, err = s.spool(strings.NewReader(""), 0); err != nil {
+		return nil, 0, err
+	}
+	if err = recordings.Clean(cleaned, kind, uploaded); err == nil {
+		size, err = cleaned.Seek(0, io.SeekEnd)
+	}
+	if err == nil {
+		return cleaned, size, nil
+	}
+	discard(cleaned)
+	if errors.Is(err, recordings.ErrUnplayable) {
+		return nil, 0, social.InvalidField("file",
+			"is damaged, or its video and audio cannot be told from its metadata; export it again as MP4 or MP3").
+			WithCode(social.CodeFileUnreadable)
+	}
+	return nil, 0, fmt.Errorf("clean an upload: %w", err)
 }
 
 // maxProbeReads is enough for the headers of an MP4 file, but not for reading through a long video.

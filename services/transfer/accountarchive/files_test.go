@@ -9,6 +9,7 @@ import (
 
 	"grapevine/services/content/media"
 	"grapevine/services/social"
+	"grapevine/testnet/testenv"
 )
 
 func (w *world) upload(who social.Identity, file []byte, description string) social.Media {
@@ -31,7 +32,7 @@ func TestMediaIsImportedIntoAnotherCluster(t *testing.T) {
 	ann := old.signUp("ann")
 	var picture bytes.Buffer
 	old.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 3, 2))))
-	sound := append([]byte("ID3\x04\x00\x00\x00\x00\x00\x00"), bytes.Repeat([]byte("la"), 200_000)...)
+	sound := testenv.Sound(bytes.Repeat([]byte("la"), 200_000))
 	song := old.upload(ann, sound, "A song")
 	old.post(ann, social.NewPost{Media: []string{song.ID}})
 	profile, err := old.users.Get(t.Context(), ann.User)

@@ -20,6 +20,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/peers"
+	"grapevine/testnet/internal/people"
 )
 
 // Goals for files.
@@ -140,8 +141,7 @@ func (b *bench) mediumFiles(ctx context.Context, nodes *endpoint) error {
 	b.Say("upload a file of 1 MiB for each client")
 	paths, contents := make([]string, b.Clients), map[string][]byte{}
 	for i, p := range b.people {
-		content := newFileBuffer(fileSize)[headRoom:]
-		copy(content, "ID3\x04\x00\x00\x00\x00\x00\x00") // an audio file, which is stored unchanged
+		content := people.AsSound(newFileBuffer(fileSize)[headRoom:])
 		m, err := p.As(b.nodes.All()[i%len(b.Nodes)].Client).Upload(ctx, bytes.NewReader(content), "")
 		if err != nil {
 			return err

@@ -3,6 +3,7 @@ package people
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,7 +14,15 @@ import (
 
 // SoundOf returns a 60 KB audio file that nodes store unchanged. Its bytes differ for each text.
 func SoundOf(text string) []byte {
-	return append([]byte("ID3\x04\x00\x00\x00\x00\x00\x00"), bytes.Repeat([]byte(text+"\n"), 60_000/(len(text)+1))...)
+	return AsSound(bytes.Repeat([]byte(text+"\n"), 60_000/(len(text)+1)))
+}
+
+// AsSound overwrites the start of b, so that it is a WAV file that nodes store unchanged.
+func AsSound(b []byte) []byte {
+	const format = "WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00"
+	header := append(binary.LittleEndian.AppendUint32([]byte("RIFF"), uint32(len(b)-8)), format+"data"...)
+	copy(b, binary.LittleEndian.AppendUint32(header, uint32(len(b)-len(header)-4)))
+	return b
 }
 
 // checkSounds reads the audio files of a post, and returns what is wrong with them. The description

@@ -63,7 +63,7 @@ func (f largeFile) content() []byte {
 	for part := 0; len(b) < f.size; part++ {
 		b = append(b, people.SoundOf(fmt.Sprint(f.name, " ", part))...)
 	}
-	return b
+	return people.AsSound(b)
 }
 
 func (s *fileLoad) open(ctx context.Context) (err error) {

@@ -76,10 +76,7 @@ func decodeWebP(file []byte) (image.Image, error) {
 // firstFrame returns the first frame of a WebP file as a separate file, and its position on the
 // canvas.
 func firstFrame(file []byte) (still []byte, at image.Point) {
-	const (
-		frameHeader = 16 // position, size and duration
-		hasAlpha    = 0x10
-	)
+	const hasAlpha = 0x10
 	chunks := webpChunks(file)
 	if len(chunks) == 0 || chunks[0].id != "VP8X" || len(chunks[0].data) != 10 {
 		return file, at
@@ -87,10 +84,10 @@ func firstFrame(file []byte) (still []byte, at image.Point) {
 	extended := make([]byte, 10) // flags, then the size: 3 bytes each, as in a frame
 	copy(extended[4:], chunks[0].data[4:])
 	for _, c := range chunks {
-		if b := c.data; c.id == "ANMF" && len(b) >= frameHeader {
+		if b := c.data; c.id == "ANMF" && len(b) >= webpFrameHeader {
 			at = image.Pt(int(b[0])|int(b[1])<<8|int(b[2])<<16, int(b[3])|int(b[4])<<8|int(b[5])<<16).Mul(2)
 			copy(extended[4:], b[6:12])
-			chunks = chunksOf(b[frameHeader:])
+			chunks = chunksOf(b[webpFrameHeader:])
 			break
 		}
 	}

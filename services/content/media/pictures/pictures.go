@@ -7,13 +7,11 @@ package pictures
 
 import (
 	"bytes"
-	"cmp"
 	"compress/zlib"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"image"
 	"image/draw"
 	"image/jpeg"
@@ -110,9 +108,12 @@ func (s *Processor) Prepare(ctx context.Context, kind string, file io.ReadSeeker
 func (s *Processor) Reduce(ctx context.Context, kind string, file io.ReadSeeker, to string, side int) (Picture, error) {
 	return s.load(ctx, kind, file, func(data []byte) (p Picture, _ error) {
 		m, err := formats[kind].decode(data)
+		if err != nil {
+			return p, unreadable(err)
+		}
 		c := clean(kind, data)
-		if err != nil || c == nil {
-			return p, unreadable(cmp.Or(err, io.ErrUnexpectedEOF))
+		if c == nil {
+			return p, unreadable(io.ErrUnexpectedEOF)
 		}
 		if m = shrink(m, side); to == JPEG && !isOpaque(m) {
 			flat := image.NewRGBA(m.Bounds())
@@ -225,13 +226,14 @@ func isOpaque(m image.Image) bool {
 	return !ok || o.Opaque()
 }
 
-// jpegProfile returns the segment with an ICC profile, if there is one.
-func jpegProfile(profile []byte) []byte {
-	if profile == nil {
-		return nil
+// jpegProfile returns the segments with an ICC profile, if there is one.
+func jpegProfile(profile []byte) (b []byte) {
+	parts := slices.Collect(slices.Chunk(profile, maxEmbedded))
+	for i, part := range parts {
+		content := append(append([]byte("ICC_PROFILE\x00"), byte(i+1), byte(len(parts))), part...)
+		b = append(binary.BigEndian.AppendUint16(append(b, 0xff, 0xe2), uint16(len(content)+2)), content...)
 	}
-	content := append([]byte("ICC_PROFILE\x00\x01\x01"), profile...) // part 1 of 1
-	return append(binary.BigEndian.AppendUint16([]byte{0xff, 0xe2}, uint16(len(content)+2)), content...)
+	return b
 }
 
 // pngProfile returns the chunk with an ICC profile, if there is one.
@@ -239,12 +241,11 @@ func pngProfile(profile []byte) []byte {
 	if profile == nil {
 		return nil
 	}
-	b := bytes.NewBufferString("iCCP" + "ICC\x00\x00") // its name and the method of compression
+	b := bytes.NewBufferString("ICC\x00\x00") // its name and the method of compression
 	packer := zlib.NewWriter(b)
 	_, _ = packer.Write(profile) // writing to a buffer cannot fail
 	_ = packer.Close()
-	chunk := append(binary.BigEndian.AppendUint32(nil, uint32(b.Len()-4)), b.Bytes()...)
-	return binary.BigEndian.AppendUint32(chunk, crc32.ChecksumIEEE(b.Bytes()))
+	return appendPNGChunk(nil, "iCCP", b.Bytes())
 }
 
 // hash returns the BlurHash of an image, with more detail along its longer side.

@@ -1,10 +1,7 @@
 package recordings
 
 import (
-	"bufio"
-	"encoding/binary"
 	"iter"
-	"math"
 	"math/bits"
 	"slices"
 )
@@ -13,51 +10,17 @@ func isMP4(kind string) bool {
 	return kind == "video/mp4" || kind == "video/quicktime" || kind == "audio/mp4"
 }
 
-// mp4 reads MP4 and QuickTime boxes. Metadata boxes are replaced by free space of the same length,
-// since other boxes refer to video and audio by file offset.
-func mp4(r *bufio.Reader) (part, error) {
-	b, err := peek(r, 40)
-	if err != nil {
-		return part{}, err
-	}
-	if len(b) < 8 {
-		return rest, nil
-	}
-	size, header := int64(binary.BigEndian.Uint32(b)), 8
-	switch {
-	case size == 0: // up to the end
-		size = math.MaxInt64
-	case size == 1 && len(b) >= 16:
-		size, header = int64(binary.BigEndian.Uint64(b[8:])), 16
-	}
-	if size < int64(header) {
-		return rest, nil
-	}
-	head := append([]byte(nil), b[:header]...)
-	switch string(b[4:8]) {
-	case "moov", "trak", "mdia": // their children come next
-		return part{head: head}, nil
-	case "udta", "meta", "uuid":
-		copy(head[4:], "free")
-		return part{head: head, blank: size - int64(header)}, nil
-	case "mvhd", "tkhd", "mdhd": // version and flags, then the creation and modification times
-		times := 8
-		if len(b) > header && b[header] == 1 {
-			times = 16
-		}
-		if size < int64(header+4+times) || len(b) < header+4+times {
-			return rest, nil
-		}
-		head = append(append(head, b[header:header+4]...), make([]byte, times)...)
-		return part{head: head, keep: size - int64(len(head))}, nil
-	}
-	return part{keep: size}, nil
-}
-
 // box is an MP4 box. Its content is the range between two file offsets.
 type box struct {
 	name     string
+	start    int64 // of its header
 	from, to int64
+}
+
+// after returns the box without the first bytes of its content.
+func (b box) after(n int64) box {
+	b.from = min(b.from+n, b.to)
+	return b
 }
 
 // boxes returns the children of a box, up to the first unreadable one.
@@ -71,7 +34,8 @@ func (s *source) boxes(in box) iter.Seq[box] {
 			case 1:
 				size, header = s.big(at+8, 8), 16
 			}
-			if size < header || size > in.to-at || !yield(box{string(s.bytes(at+4, 4)), at + header, at + size}) {
+			b := box{name: string(s.bytes(at+4, 4)), start: at, from: at + header, to: at + size}
+			if size < header || size > in.to-at || !yield(b) {
 				return
 			}
 			at += size
@@ -107,7 +71,6 @@ type mp4Track struct {
 }
 
 func (s *source) probeMP4() (info Info) {
-	const maxTracks = 64
 	file := box{to: s.size}
 	moov := s.child(file, "moov")
 	tracks, video := map[int64]*mp4Track{}, new(mp4Track)

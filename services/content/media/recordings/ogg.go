@@ -1,143 +1,116 @@
 package recordings
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/binary"
 )
 
-// ogg reads Ogg pages. The second packet of each stream holds the comments, whose texts are
-// blanked.
-type ogg struct {
-	streams map[uint32]*stream
-	done    bool // all comments have been processed
+// oggCodec is a codec of video or audio. The second packet of its stream has the comments.
+type oggCodec struct {
+	signature  string
+	commentsAt int // the number of bytes before them
 }
 
-// stream is the parser state of a stream: the number of its next packet, and the position within
-// its comments.
-type stream struct {
-	packet int
-	comments
-}
+var (
+	vorbis    = oggCodec{"\x01vorbis", 7}
+	oggFLAC   = oggCodec{"\x7fFLAC", 4}
+	oggCodecs = []oggCodec{vorbis, oggFLAC, {"\x80theora", 7}, {"OpusHead", 8}, {"Speex   ", 0}}
 
-// commentsAt maps the signature of a stream to the number of bytes before the comments in its
-// second packet.
-var commentsAt = map[string]int{"\x01vorbis": 7, "\x80theora": 7, "OpusHead": 8, "Speex   ": 0, "\x7fFLAC": 4}
+	pageCRC = newCRC(0x04c11db7)
+)
 
-func (o *ogg) next(r *bufio.Reader) (part, error) {
-	const fixed, begins = 27, 2
-	b, err := peek(r, fixed+255)
-	if err != nil {
-		return part{}, err
-	}
-	if o.done || len(b) < fixed || string(b[:4]) != "OggS" || len(b) < fixed+int(b[26]) {
-		return rest, nil
-	}
-	lengths := b[fixed : fixed+int(b[26])]
-	size := fixed + len(lengths)
-	for _, n := range lengths {
-		size += int(n)
-	}
-	if b, err = peek(r, size); err != nil || len(b) < size {
-		return rest, err
-	}
-	page := bytes.Clone(b)
-	serial := binary.LittleEndian.Uint32(page[14:])
-	if o.streams == nil {
-		o.streams = map[uint32]*stream{}
-	}
-	if page[5]&begins != 0 {
-		s := &stream{comments: comments{skip: -1}}
-		for magic, at := range commentsAt {
-			if bytes.HasPrefix(page[fixed+len(lengths):], []byte(magic)) {
-				s.skip = int64(at)
-			}
+// ogg keeps the intact pages of the streams with video or audio, and empties their comments.
+func (c *cleaner) ogg() (plays bool) {
+	const fixed, begins, ends = 27, 2, 4
+	streams := map[uint32]*stream{}
+	for c.at < c.size {
+		if !c.has(c.at, "OggS") {
+			c.at++
+			continue
 		}
-		o.streams[serial] = s
-	}
-	if s := o.streams[serial]; s != nil && s.packet < 2 {
-		s.read(page[fixed:fixed+len(lengths)], page[fixed+len(lengths):])
-		clear(page[22:26])
-		binary.LittleEndian.PutUint32(page[22:], pageSum(page))
-	}
-	o.done = page[5]&begins == 0
-	for _, s := range o.streams {
-		o.done = o.done && s.packet >= 2
-	}
-	return part{head: page}, nil
-}
-
-// read processes a page. A packet ends with the first segment of less than 255 bytes.
-func (s *stream) read(lengths, data []byte) {
-	for _, n := range lengths {
-		if s.packet == 1 && s.skip >= 0 {
-			s.clean(data[:n])
+		body := fixed + c.big(c.at+fixed-1, 1)
+		size := body
+		for _, n := range c.bytes(c.at+fixed, body-fixed) {
+			size += int64(n)
 		}
-		data = data[n:]
-		if n < 255 {
-			s.packet++
+		page := bytes.Clone(c.bytes(c.at, size))
+		serial, sum := binary.LittleEndian.Uint32(page[14:]), binary.LittleEndian.Uint32(page[22:])
+		isIntact := c.at+size <= c.size && setPageSum(page) == sum
+		if isIntact && page[5]&begins != 0 && len(streams) < maxTracks {
+			streams[serial] = newStream(page[body:])
+		}
+		if s := streams[serial]; isIntact && s != nil {
+			s.clean(page[fixed:body], page[body:])
+			setPageSum(page)
+			c.put(page)
+			plays = plays || s.packet > 2
+		} else {
+			c.at += size
+		}
+		if page[5]&ends != 0 {
+			delete(streams, serial)
 		}
 	}
+	return plays
 }
 
-// comments parses Vorbis comments: the length and name of the encoder, the number of comments, and
-// the length and text of each, such as TITLE=A song.
-type comments struct {
-	skip    int64  // bytes to keep unchanged
-	text    int64  // bytes left of a comment
-	value   bool   // the parser is past the comment's =
-	number  uint64 // the length that is being read
-	digits  int    // bytes of it that were read
-	lengths int    // numbers that were read
-	count   int    // of comments
-}
-
-func (c *comments) clean(b []byte) {
-	for i := range b {
-		switch {
-		case c.skip > 0:
-			c.skip--
-		case c.text > 0:
-			if c.value {
-				b[i] = ' '
-			}
-			c.value = c.value || b[i] == '='
-			c.text--
-		case c.lengths < 2 || c.lengths < 2+c.count:
-			c.number |= uint64(b[i]) << (8 * c.digits)
-			if c.digits++; c.digits == 4 {
-				c.took(int64(c.number))
-			}
-		}
-	}
-}
-
-func (c *comments) took(number int64) {
-	switch c.lengths {
-	case 0:
-		c.skip = number
-	case 1:
-		c.count = int(number)
-	default:
-		c.text, c.value = number, false
-	}
-	c.lengths++
-	c.number, c.digits = 0, 0
-}
-
-// pageSum returns the checksum of a page whose checksum field is 0. It is a CRC with the opposite
-// of the usual bit order.
-func pageSum(page []byte) (sum uint32) {
-	const polynomial = 0x04c11db7
-	for _, b := range page {
-		sum ^= uint32(b) << 24
-		for range 8 {
-			if sum>>31 == 1 {
-				sum = sum<<1 ^ polynomial
-			} else {
-				sum <<= 1
-			}
-		}
-	}
+func setPageSum(page []byte) uint32 {
+	clear(page[22:26])
+	sum := pageCRC.sum(page)
+	binary.LittleEndian.PutUint32(page[22:], sum)
 	return sum
+}
+
+// stream is the position in a stream of video or audio.
+type stream struct {
+	oggCodec
+	packet, offset int
+	isMetadata     bool // of the packet
+}
+
+// newStream returns nil unless a first packet is that of video or audio.
+func newStream(packet []byte) *stream {
+	for _, codec := range oggCodecs {
+		if bytes.HasPrefix(packet, []byte(codec.signature)) {
+			return &stream{oggCodec: codec}
+		}
+	}
+	return nil
+}
+
+// clean cleans a page. A packet ends with the first segment of less than 255 bytes.
+func (s *stream) clean(lengths, data []byte) {
+	for _, n := range lengths {
+		if s.offset == 0 && n > 0 {
+			isFLACBlock := s.oggCodec == oggFLAC && s.packet > 1 && data[0] != 0xff
+			if s.isMetadata = s.packet == 1 || isFLACBlock; isFLACBlock {
+				data[0] = data[0]&lastFLACBlock | flacPadding
+			}
+		}
+		if s.isMetadata {
+			s.emptyComments(data[:n], s.offset)
+		}
+		if data, s.offset = data[n:], s.offset+int(n); n < 255 {
+			s.packet, s.offset = s.packet+1, 0
+		}
+	}
+}
+
+// emptyComments overwrites the part of a packet of comments that begins at an offset. Two zeros say that it has no
+// name of an encoder, and no comments.
+func (codec oggCodec) emptyComments(part []byte, offset int) {
+	clear(part[min(max(codec.commentsAt-offset, 0), len(part)):])
+	if end := codec.commentsAt + 8 - offset; codec == vorbis && end >= 0 && end < len(part) {
+		part[end] = 1
+	}
+}
+
+// cleanVorbisHeaders empties the second of the three packets that WebM has as the configuration of Vorbis. They follow
+// their number and the sizes of the first two.
+func cleanVorbisHeaders(config []byte) {
+	first, rest := messageNumber(config[1:])
+	second, packets := messageNumber(rest)
+	if first+second <= len(packets) {
+		vorbis.emptyComments(packets[first:first+second], 0)
+	}
 }

@@ -74,11 +74,17 @@ func open(r io.ReadSeeker) *source {
 	return s
 }
 
-// bytes returns n bytes, which are zeros beyond the end of the file.
+// maxAhead limits how much more is read than was asked for. That serves the next calls, which often overlap.
+const maxAhead = 4 << 20
+
+// bytes returns n bytes, which are zeros beyond the end of the file. They stay valid, and must not be changed.
 func (s *source) bytes(at, n int64) []byte {
+	if at < 0 || at >= s.size { // the window stays
+		return make([]byte, n)
+	}
 	if at < s.from || at-s.from > int64(len(s.window))-n {
-		s.from, s.window = at, make([]byte, max(n, 4096))
-		if s.err == nil && at >= 0 && at < s.size {
+		s.from, s.window = at, make([]byte, max(n+min(n, maxAhead), 4096))
+		if s.err == nil {
 			if _, s.err = s.r.Seek(at, io.SeekStart); s.err == nil {
 				_, s.err = io.ReadFull(s.r, s.window[:min(int64(len(s.window)), s.size-at)])
 			}
@@ -93,8 +99,10 @@ func (s *source) has(at int64, text string) bool {
 }
 
 // big returns a big-endian number of up to 8 bytes.
-func (s *source) big(at, size int64) (n int64) {
-	for _, b := range s.bytes(at, size) {
+func (s *source) big(at, size int64) int64 { return bigEndian(s.bytes(at, size)) }
+
+func bigEndian(digits []byte) (n int64) {
+	for _, b := range digits {
 		n = n<<8 | int64(b)
 	}
 	return n
@@ -107,38 +115,16 @@ func (s *source) little(at, size int64) int64 {
 	return int64(binary.LittleEndian.Uint64(b[:]))
 }
 
-func (s *source) probeWAV() Info {
-	var bytesPerSecond int64
-	for at := int64(12); at+8 <= s.size; {
-		size := s.little(at+4, 4)
-		switch {
-		case s.has(at, "fmt "):
-			bytesPerSecond = s.little(at+16, 4)
-		case s.has(at, "data"):
-			if left := s.size - at - 8; size == 0 || size > left { // written to a pipe
-				size = left
-			}
-			return Info{Audio: true, Duration: duration(float64(size), float64(bytesPerSecond))}
-		}
-		at += 8 + size + size&1
-	}
-	return Info{}
-}
-
 // probeTagged reads FLAC, MP3 and AAC, after their ID3 tags.
 func (s *source) probeTagged() Info {
-	at := int64(0)
-	for s.has(at, "ID3") {
-		b := s.bytes(at+6, 4)
-		at += 10 + (int64(b[0]&127)<<21 | int64(b[1]&127)<<14 | int64(b[2]&127)<<7 | int64(b[3]&127))
-	}
-	if s.has(at, "fLaC") {
+	at := s.afterTags()
+	if s.has(at, flacSignature) {
 		stream := uint64(s.big(at+18, 8)) // 20 bits of sample rate, 8 other bits, and 36 bits of sample count
 		return Info{Audio: true, Duration: duration(float64(stream&(1<<36-1)), float64(stream>>44))}
 	}
 	seconds := 0.0
 	for at < s.size {
-		size, length := audioFrame(s.bytes(at, 7))
+		size, length := audioFrame(s.bytes(at, audioHeader))
 		at, seconds = at+max(size, 1), seconds+length
 	}
 	return Info{Audio: true, Duration: duration(seconds, 1)}
@@ -147,7 +133,7 @@ func (s *source) probeTagged() Info {
 // audioFrame returns the size and duration in seconds of the MP3 or AAC frame at the start of b, or
 // 0 if there is none.
 func audioFrame(b []byte) (size int64, seconds float64) {
-	const mpeg1, layer3 = 3, 1
+	const mpeg1, layer3, layer2 = 3, 1, 2
 	if b[0] != 0xff || b[1]&0xe0 != 0xe0 {
 		return 0, 0
 	}
@@ -164,7 +150,13 @@ func audioFrame(b []byte) (size int64, seconds float64) {
 	if version == mpeg1 {
 		samples, kbits = 1152, [16]int64{0, 32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320}[b[2]>>4]
 	}
-	if b[1]>>1&3 != layer3 || rate == 0 || kbits == 0 {
+	layer := b[1] >> 1 & 3
+	if layer == layer2 {
+		if samples = 1152; version == mpeg1 {
+			kbits = [16]int64{0, 32, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320, 384}[b[2]>>4]
+		}
+	}
+	if layer != layer3 && layer != layer2 || rate == 0 || kbits == 0 {
 		return 0, 0
 	}
 	return samples*kbits*125/rate + int64(b[2]>>1&1), float64(samples) / float64(rate)
@@ -172,12 +164,12 @@ func audioFrame(b []byte) (size int64, seconds float64) {
 
 // probeOgg reads the first page of each stream, which names its codec, and the positions in the others.
 func (s *source) probeOgg() (info Info) {
-	const fixed, begins, maxStreams = 27, 2, 64
+	const fixed, begins = 27, 2
 	clocks := map[int64]func(position int64) time.Duration{}
 	for at := int64(0); s.has(at, "OggS"); {
 		serial, segments := s.little(at+14, 4), s.big(at+26, 1)
 		body := at + fixed + segments
-		if s.big(at+5, 1)&begins != 0 && len(clocks) < maxStreams {
+		if s.big(at+5, 1)&begins != 0 && len(clocks) < maxTracks {
 			clocks[serial] = s.oggStream(body, &info)
 		} else if clock, position := clocks[serial], s.little(at+6, 8); clock != nil && position > 0 {
 			info.Duration = max(info.Duration, clock(position))

@@ -1,97 +1,109 @@
-// Package recordings removes metadata from uploaded video and audio: location, time, device,
-// titles, comments and cover art. The video and audio data keep their bytes and offsets, so nothing
-// has to be re-encoded or held in memory. The package also reads tracks, size and duration from the
-// headers, and uses ffmpeg to extract a frame.
+// Package recordings keeps of uploaded video and audio only what playback needs. So location, time, device, titles and
+// cover art are removed wherever a camera has put them. Nothing is encoded again, and no file is held in memory. The
+// package also reads tracks, size and duration from the headers, and uses ffmpeg to extract a frame.
 package recordings
 
 import (
 	"bufio"
+	"bytes"
+	"cmp"
 	"errors"
 	"io"
-	"math"
 )
 
-// part describes how to rewrite the next bytes of a file: head replaces the same number of bytes,
-// the next keep bytes are copied, and the next blank bytes are zeroed.
-type part struct {
-	head        []byte
-	keep, blank int64
-}
+// ErrUnplayable is returned for a file whose video and audio cannot be found, or cannot be told from the rest.
+var ErrUnplayable = errors.New("recordings: no video or audio can be found")
 
-// rest is the part that keeps the remainder of a file.
-var rest = part{keep: math.MaxInt64}
-
-// format determines the next part of a file without consuming input. It returns only errors from
-// the reader.
-type format func(*bufio.Reader) (part, error)
-
-// peekBytes is how far a format may look ahead. An Ogg page is the longest case.
-const peekBytes = 1 << 16
-
-// Clean returns the content of r without its metadata, and with the same length. kind is a media
-// type. From the first part that cannot be parsed, the content is unchanged. MP4 tracks are kept:
-// see DataTracks.
-func Clean(kind string, r io.Reader) io.Reader {
-	var next format
+// Clean writes the parts of r that playback needs to w. kind is a media type. MP4 and WebM refer to their parts by
+// offset, so there zeros take the place of the rest. After an error, w has no use.
+func Clean(w io.Writer, kind string, r io.ReadSeeker) error {
+	c := &cleaner{source: open(r), w: bufio.NewWriterSize(w, pieceBytes)}
+	var plays bool
 	switch {
 	case isMP4(kind):
-		next = mp4
+		plays = c.mp4()
 	case kind == "video/webm":
-		next = webm
+		plays = c.webm()
 	case kind == "audio/ogg", kind == "video/ogg":
-		next = new(ogg).next
-	case kind == "audio/mpeg", kind == "audio/aac", kind == "audio/flac":
-		next = new(tagged).next
+		plays = c.ogg()
 	case kind == "audio/wav":
-		next = new(wav).next
+		plays = c.wav()
 	default:
-		return r
+		plays = c.tagged()
 	}
-	return &cleaner{r: bufio.NewReaderSize(r, peekBytes), next: next}
+	if err := cmp.Or(c.err, c.w.Flush()); err != nil || plays {
+		return err
+	}
+	return ErrUnplayable
 }
 
-// cleaner reads a file part by part.
+const (
+	pieceBytes = 1 << 16 // are copied at once
+	maxTracks  = 64
+	// maxEdited is the size of the largest frame or header that is edited in memory.
+	maxEdited = 16 << 20
+)
+
+// cleaner passes through a file once. No byte reaches the result unless a format asks for it.
 type cleaner struct {
-	r    *bufio.Reader
-	next format
-	now  part
+	*source
+	w  *bufio.Writer // it keeps its first error for Flush
+	at int64         // the offset in the source; raising it leaves bytes out
 }
 
-func (c *cleaner) Read(b []byte) (int, error) {
-	if len(b) == 0 {
-		return 0, nil
-	}
-	for len(c.now.head) == 0 && c.now.keep == 0 && c.now.blank == 0 {
-		var err error
-		if c.now, err = c.next(c.r); err != nil {
-			return 0, err
-		}
-		if _, err := c.r.Discard(len(c.now.head)); err != nil {
-			return 0, err
-		}
-	}
-	switch p := &c.now; {
-	case len(p.head) > 0:
-		n := copy(b, p.head)
-		p.head = p.head[n:]
-		return n, nil
-	case p.keep > 0:
-		n, err := c.r.Read(b[:min(int64(len(b)), p.keep)])
-		p.keep -= int64(n)
-		return n, err
-	default:
-		n, err := c.r.Read(b[:min(int64(len(b)), p.blank)])
-		clear(b[:n])
-		p.blank -= int64(n)
-		return n, err
+// put writes b in place of as many bytes.
+func (c *cleaner) put(b []byte) {
+	_, _ = c.w.Write(b)
+	c.at += int64(len(b))
+}
+
+// keep copies the bytes up to an offset.
+func (c *cleaner) keep(to int64) {
+	for to = min(to, c.size); c.at < to; {
+		c.put(c.bytes(c.at, min(to-c.at, pieceBytes)))
 	}
 }
 
-// peek returns the next n bytes, fewer at the end of the file, or io.EOF if there are none.
-func peek(r *bufio.Reader, n int) ([]byte, error) {
-	b, err := r.Peek(n)
-	if len(b) > 0 && errors.Is(err, io.EOF) {
-		err = nil
+// zero writes zeros in place of the bytes up to an offset.
+func (c *cleaner) zero(to int64) {
+	for to = min(to, c.size); c.at < to; {
+		c.put(make([]byte, min(to-c.at, pieceBytes)))
 	}
-	return b, err
+}
+
+// edit is like keep, but lets change overwrite the bytes first, unless it is nil.
+func (c *cleaner) edit(to int64, change func([]byte)) {
+	switch to = min(to, c.size); {
+	case change == nil:
+		c.keep(to)
+	case to-c.at > maxEdited:
+		c.zero(to)
+	case to > c.at:
+		b := bytes.Clone(c.bytes(c.at, to-c.at))
+		change(b)
+		c.put(b)
+	}
+}
+
+// crc is the table of a checksum with the opposite of the bit order that hash/crc32 has.
+type crc [256]uint32
+
+// newCRC takes a polynomial in the highest bits, where sum then has its result.
+func newCRC(polynomial uint32) *crc {
+	table := new(crc)
+	for i := range table {
+		sum := uint32(i) << 24
+		for range 8 {
+			sum = sum<<1 ^ polynomial*(sum>>31)
+		}
+		table[i] = sum
+	}
+	return table
+}
+
+func (table *crc) sum(b []byte) (sum uint32) {
+	for _, next := range b {
+		sum = sum<<8 ^ table[byte(sum>>24)^next]
+	}
+	return sum
 }

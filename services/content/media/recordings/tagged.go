@@ -1,93 +1,91 @@
 package recordings
 
-import (
-	"bufio"
-	"bytes"
-	"encoding/binary"
+// emptyTag stays in place of the ID3 tags of a file, so that its type is detected as before.
+const emptyTag = "ID3\x04\x00\x00\x00\x00\x00\x00"
+
+// tagged cleans the formats that may begin with ID3 tags: MP3, AAC and FLAC. It keeps their frames.
+func (c *cleaner) tagged() (plays bool) {
+	if c.tagSize(0) > 0 && c.size >= int64(len(emptyTag)) {
+		c.put([]byte(emptyTag))
+		c.at = c.afterTags()
+	}
+	if c.has(c.at, flacSignature) {
+		return c.flac()
+	}
+	const lastTag = 128
+	end := c.size
+	if end >= lastTag && c.has(end-lastTag, "TAG") {
+		end -= lastTag
+	}
+	var previous []byte // the frame that ends here
+	for c.at < end {
+		b := c.bytes(c.at, min(end-c.at, framesInARow*maxAudioFrame))
+		frame := wholeFrame(b)
+		if frame != nil && (areAlike(previous, frame) || beginsFrames(b)) {
+			c.put(frame)
+			previous, plays = frame, true
+		} else {
+			c.at, previous = c.at+max(c.tagSize(c.at), 1), nil
+		}
+	}
+	return plays
+}
+
+// tagSize returns the size of the ID3 tag at an offset, or 0 if there is none.
+func (s *source) tagSize(at int64) (size int64) {
+	const header, hasFooter = 10, 0x10
+	b := s.bytes(at, header)
+	if string(b[:3]) != "ID3" || b[3] > 4 {
+		return 0
+	}
+	for _, digit := range b[6:] {
+		size = size<<7 | int64(digit&127)
+	}
+	if b[5]&hasFooter != 0 {
+		size += header
+	}
+	return header + size
+}
+
+// afterTags returns the offset after the ID3 tags that begin a file.
+func (s *source) afterTags() (at int64) {
+	for s.tagSize(at) > 0 {
+		at += s.tagSize(at)
+	}
+	return at
+}
+
+const (
+	audioHeader, maxAudioFrame = 7, 1 << 13
+	// framesInARow tells audio from other bytes that look like the header of a frame.
+	framesInARow = 3
 )
 
-// tagged reads audio formats that may begin or end with ID3 tags: MP3, AAC and FLAC. The content of
-// the tags, and FLAC's descriptive metadata blocks, are replaced by padding.
-type tagged struct {
-	flac bool // FLAC blocks come next
-	kept bool // the leading tags have been processed
+// wholeFrame returns the frame of MP3 or AAC that b begins with, or nil.
+func wholeFrame(b []byte) []byte {
+	if len(b) < audioHeader {
+		return nil
+	}
+	if size, _ := audioFrame(b); size >= audioHeader && size <= int64(len(b)) {
+		return b[:size]
+	}
+	return nil
 }
 
-func (t *tagged) next(r *bufio.Reader) (part, error) {
-	const header, footer, last = 10, 0x10, 128
-	b, err := peek(r, peekBytes)
-	if err != nil {
-		return part{}, err
-	}
-	switch {
-	case t.flac:
-		return t.block(b), nil
-	case !t.kept && len(b) >= header && string(b[:3]) == "ID3":
-		size := int64(b[6]&127)<<21 | int64(b[7]&127)<<14 | int64(b[8]&127)<<7 | int64(b[9]&127)
-		head := bytes.Clone(b[:header])
-		if head[5]&footer != 0 {
-			size += header
+// areAlike reports whether two frames have the same format and sample rate.
+func areAlike(a, b []byte) bool {
+	return a != nil && b != nil && a[1]&0xfe == b[1]&0xfe && a[2]&0x0c == b[2]&0x0c
+}
+
+// beginsFrames reports whether b begins with framesInARow frames, or has nothing but frames.
+func beginsFrames(b []byte) bool {
+	first := wholeFrame(b)
+	for n := 0; n < framesInARow && len(b) > 0; n++ {
+		frame := wholeFrame(b)
+		if !areAlike(first, frame) {
+			return false
 		}
-		head[5] = 0 // clear the flags, which describe removed content
-		return part{head: head, blank: size}, nil
-	case !t.kept && len(b) >= 4 && string(b[:4]) == "fLaC":
-		t.flac = true
-		return part{keep: 4}, nil
+		b = b[len(frame):]
 	}
-	t.kept = true
-	if len(b) == peekBytes {
-		return part{keep: peekBytes - last}, nil // the remainder may be the trailing tag
-	}
-	if end := len(b) - last; end >= 0 && string(b[end:end+3]) == "TAG" {
-		return part{keep: int64(end), blank: last}, nil
-	}
-	return rest, nil
-}
-
-// block returns the part for a FLAC metadata block.
-func (t *tagged) block(b []byte) part {
-	const application, comment, picture, padding, isLast = 2, 4, 6, 1, 128
-	if len(b) < 4 {
-		return rest
-	}
-	head := binary.BigEndian.AppendUint32(nil, binary.BigEndian.Uint32(b))
-	size := int64(binary.BigEndian.Uint32(b) & 0xffffff)
-	if head[0]&isLast != 0 {
-		t.flac, t.kept = false, true
-	}
-	switch head[0] &^ isLast {
-	case application, comment, picture:
-		head[0] = head[0]&isLast | padding
-		return part{head: head, blank: size}
-	}
-	return part{head: head, keep: size}
-}
-
-// wav reads WAV chunks. Those not needed for playback are zeroed and renamed to JUNK.
-type wav struct{ begun bool }
-
-func (w *wav) next(r *bufio.Reader) (part, error) {
-	b, err := peek(r, 12)
-	if err != nil {
-		return part{}, err
-	}
-	if !w.begun {
-		w.begun = true
-		return part{keep: 12}, nil
-	}
-	if len(b) < 8 {
-		return rest, nil
-	}
-	size := int64(binary.LittleEndian.Uint32(b[4:]))
-	size += size & 1
-	switch string(b[:4]) {
-	case "data":
-		if size == 0 {
-			return rest, nil // written to a pipe
-		}
-		return part{keep: 8 + size}, nil
-	case "fmt ", "fact", "cue ", "smpl":
-		return part{keep: 8 + size}, nil
-	}
-	return part{head: append([]byte("JUNK"), b[4:8]...), blank: size}, nil
+	return true
 }

@@ -1,69 +1,12 @@
 package recordings
 
 import (
-	"bufio"
 	"cmp"
 	"math"
 	"math/bits"
 	"slices"
 	"strings"
 )
-
-// The elements of WebM that matter here.
-const (
-	ebmlSegment     = 0x18538067
-	ebmlInfo        = 0x1549a966
-	ebmlCluster     = 0x1f43b675
-	ebmlTags        = 0x1254c367
-	ebmlTag         = 0x7373
-	ebmlAttachments = 0x1941a469
-	ebmlDate        = 0x4461
-	ebmlTitle       = 0x7ba9
-	ebmlFilename    = 0x7384
-	ebmlChecksum    = 0xbf // of its parent element
-	ebmlVoid        = 0xec
-)
-
-// webm reads WebM elements. Metadata elements are replaced by void elements of the same length.
-func webm(r *bufio.Reader) (part, error) {
-	b, err := peek(r, 12)
-	if err != nil {
-		return part{}, err
-	}
-	id, idBytes := number(b)
-	size, sizeBytes := number(b[idBytes:])
-	if idBytes == 0 || idBytes > 4 || sizeBytes == 0 {
-		return rest, nil
-	}
-	size &^= 1 << (7 * sizeBytes) // clear the length marker
-	endless := size == 1<<(7*sizeBytes)-1
-	header := idBytes + sizeBytes
-	switch id {
-	case ebmlSegment, ebmlInfo: // their children come next
-		return part{head: append([]byte(nil), b[:header]...)}, nil
-	case ebmlTags, ebmlTag, ebmlAttachments, ebmlDate, ebmlTitle, ebmlFilename, ebmlChecksum:
-		if !endless {
-			return void(header, int64(size)), nil
-		}
-	}
-	if endless { // unknown size: it ends when the next one begins
-		return part{head: append([]byte(nil), b[:header]...)}, nil
-	}
-	return part{keep: int64(header) + int64(size)}, nil
-}
-
-// void returns a void element that replaces an element with the given header and content lengths.
-func void(header int, size int64) part {
-	length := min(8, header-1) // of the size field
-	blank := int64(header) + size - 1 - int64(length)
-	head := make([]byte, 1+length)
-	head[0] = ebmlVoid
-	for i, n := length, blank; i > 0; i, n = i-1, n>>8 {
-		head[i] = byte(n)
-	}
-	head[1] |= 0x80 >> (length - 1)
-	return part{head: head, blank: blank}
-}
 
 // number returns the variable-length integer at the start of b, and its length: one more than the
 // number of leading zero bits. length is 0 if b is too short.

@@ -1,0 +1,141 @@
+package recordings
+
+import (
+	"bytes"
+	"slices"
+)
+
+// Some cameras put their position into the frames themselves, beside the picture. The functions in this file overwrite
+// that, and keep the length of a frame.
+
+// nalCodec describes H.264 or HEVC, whose frames consist of NAL units.
+type nalCodec struct {
+	lengthAt int // the byte of the codec's configuration that says how long the length of a unit is
+	header   int // bytes of a unit
+	// classify takes the first byte of a unit. It neither belongs to the picture nor has messages if both are false.
+	classify func(first byte) (isPicture, hasMessages bool)
+}
+
+var (
+	h264 = nalCodec{lengthAt: 4, header: 1, classify: func(first byte) (bool, bool) {
+		t := first & 31
+		return t >= 1 && t <= 15 && t != 6 && t != 12 || t >= 19 && t <= 21, t == 6
+	}}
+	hevc = nalCodec{lengthAt: 21, header: 2, classify: func(first byte) (bool, bool) {
+		const dolbyVision = 62 // and the next
+		t := first >> 1 & 63
+		return t <= 37 || t >= dolbyVision, t == 39 || t == 40
+	}}
+)
+
+// cleaner returns the function that cleans a frame, given the first bytes of the configuration, or nil if those are
+// not one.
+func (n nalCodec) cleaner(config []byte) func(frame []byte) {
+	if len(config) <= n.lengthAt || config[0] > 1 {
+		return nil
+	}
+	width := int(config[n.lengthAt]&3) + 1
+	return func(frame []byte) {
+		for len(frame) >= width && bigEndian(frame[:width]) <= int64(len(frame)-width) {
+			end := width + int(bigEndian(frame[:width]))
+			n.cleanUnit(frame[width:end])
+			frame = frame[end:]
+		}
+		clear(frame)
+	}
+}
+
+// configBytes is enough of a configuration for nalCodec.cleaner.
+const configBytes = 22
+
+// The bytes that fill a unit, and that end it.
+const filler, unitEnd = 0xff, 0x80
+
+func (n nalCodec) cleanUnit(unit []byte) {
+	if len(unit) <= n.header {
+		return
+	}
+	content := unit[n.header : len(unit)-1]
+	switch isPicture, hasMessages := n.classify(unit[0]); {
+	case isPicture:
+		return
+	case hasMessages && len(content) >= 2:
+		cleanMessages(content)
+	default:
+		copy(content, bytes.Repeat([]byte{filler}, len(content)))
+	}
+	unit[len(unit)-1] = unitEnd
+}
+
+// shownMessages are the types of SEI message that affect playback: timing, cropping, captions and dynamic HDR (4),
+// recovery points, film grain, stereo, orientation, parameter sets, colour, light, and transparency.
+var shownMessages = []int{0, 1, 2, 4, 6, 19, 45, 47, 129, 137, 141, 142, 144, 147, 148, 149, 165, 176}
+
+// x264 begins the message with that encoder's version, by which decoders work around its faults.
+const x264 = "\xdc\x45\xe9\xbd\xe6\xd9\x48\xb7\x96\x2c\xd8\x20\xd9\x23\xee\xef"
+
+// cleanMessages keeps the SEI messages that affect playback, and puts filler messages after them.
+func cleanMessages(content []byte) {
+	const fillerType, userData = 3, 5
+	var kept []byte
+	all := bytes.ReplaceAll(content, []byte{0, 0, 3}, []byte{0, 0})
+	for rest := all; len(rest) > 0; {
+		kind, afterKind := messageNumber(rest)
+		size, payload := messageNumber(afterKind)
+		if len(afterKind) == 0 || size > len(payload) {
+			break
+		}
+		if slices.Contains(shownMessages, kind) || kind == userData && bytes.HasPrefix(payload[:size], []byte(x264)) {
+			kept = append(kept, rest[:len(rest)-len(payload)+size]...)
+		}
+		rest = payload[size:]
+	}
+	if len(kept) == len(all) {
+		return
+	}
+	out := escaped(append(kept, fillerType))
+	if len(out) >= len(content) { // no room for the filler's size
+		out = []byte{fillerType}
+	}
+	// The size takes a byte more for every 255, so one message cannot have every length.
+	if (len(content)-len(out))%256 == 0 {
+		out = append(out, 0, fillerType)
+	}
+	room := len(content) - len(out) - 1
+	copy(content, bytes.Repeat([]byte{filler}, len(content)))
+	copy(content, out)
+	content[len(out)+room/256] = byte(room % 256)
+}
+
+// messageNumber reads the type or size of a message: the sum of all bytes up to the first that is less than 255.
+func messageNumber(b []byte) (n int, rest []byte) {
+	for i, part := range b {
+		if n += int(part); part < 255 {
+			return n, b[i+1:]
+		}
+	}
+	return n, nil
+}
+
+// escaped inserts the bytes that keep the content of a unit from looking like the start of another.
+func escaped(b []byte) (out []byte) {
+	for _, next := range b {
+		if next <= 3 && bytes.HasSuffix(out, []byte{0, 0}) {
+			out = append(out, 3)
+		}
+		out = append(out, next)
+	}
+	return out
+}
+
+// cleanJPEG empties the comments and application segments of a frame of Motion JPEG, except those about its colours.
+func cleanJPEG(frame []byte) {
+	const scan, jfif, adobe = 0xda, 0xe0, 0xee
+	for b := frame[min(2, len(frame)):]; len(b) >= 4 && b[0] == 0xff && b[1] != scan; {
+		end := min(max(2+int(bigEndian(b[2:4])), 4), len(b))
+		if b[1] > jfif && b[1] != adobe {
+			clear(b[4:end])
+		}
+		b = b[end:]
+	}
+}
