@@ -49,15 +49,16 @@ func (n *Node) buildContent(a accountParts) contentParts {
 		Client: c.servers, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady,
 		Cache: n.cache, Now: n.deps.Now, Log: n.log,
 	})
+	c.media = n.startMedia(a.purges, c.remote)
 	c.posts = posts.New(posts.Config{
 		Rows: n.store, Users: a.users, Relations: a.graph, Policy: n.policy, Federation: c.remote,
 		PublicURL: n.cfg.PublicURL, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
 		HandleDomain: func() string { return a.foreign.Known().HandleDomain },
 		Watermarks:   n.store.Watermarks(), PartitionOf: n.partitionOf,
-		Steady: n.store.Steady, AlertAutoDelete: a.users.AlertAutoDelete, Version: n.version, Secrets: n.secrets,
+		Steady: n.store.Steady, AlertAutoDelete: a.users.AlertAutoDelete, Version: n.version,
+		Media: c.media, Secrets: n.secrets,
 	})
 	n.schedule(c.posts.ClosePolls(), c.posts.CompleteMentions(), c.posts.EndUndone())
-	c.media = n.startMedia(a.purges, c.remote)
 	c.previews = n.makePreviews(c.posts, c.media)
 	n.objects = objects.New(objects.Config{
 		Rows: n.store, Users: a.users, Files: n.files, Secrets: n.secrets, Now: n.deps.Now,
@@ -83,7 +84,7 @@ func (n *Node) startMedia(purges *media.Purges, remote *federation.Remote) *medi
 	n.deps.Transport.Handle(protoMedia, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return service.Answer(request)
 	})
-	n.schedule(service.ListSums(), service.ApplyPurges(n.blocks.Purge))
+	n.schedule(service.ListSums(), service.ApplyPurges(n.blocks.Purge), service.DetachPurged())
 	n.schedule(service.WatchConverters()...)
 	n.parts.add("downloads of remote media", service.Close)
 	promauto.With(n.metrics).NewGaugeFunc(prometheus.GaugeOpts{

@@ -46,7 +46,7 @@ func (n *Node) buildPlatform() (p platformParts, err error) {
 	p.foreign = oldids.New(n.store, n.policy, n.cache)
 	p.broker = n.startJobs()
 	p.homes = n.startHomes()
-	p.purges = media.NewPurges(n.store)
+	p.purges = media.NewPurges(n.store, n.policy.HasFederated, n.deps.Now)
 	n.files = n.startFiles(p.purges)
 	if p.mail, err = n.makeMail(); err != nil {
 		return p, err
@@ -197,7 +197,7 @@ func (b *jobNodes) Ask(ctx context.Context, node string, request []byte) ([]byte
 func (n *Node) startFiles(purges *media.Purges) *files.Service {
 	collector := files.NewCollector(files.CollectorConfig{
 		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld,
-		Owners:  n.ownerCount,
+		Owners: n.ownerCount, Remove: purges.Remove,
 		Changed: n.blocks.Changed, Purged: n.blocks.Purged, Now: n.deps.Now, Logger: n.log,
 		Outcome: n.watchReader("watch_file_cleanup"),
 	})

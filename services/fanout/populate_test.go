@@ -57,6 +57,7 @@ func (w *fixture) populate(l *log) population {
 	}
 	synctest.Wait()
 	post := w.post(ann, social.NewPost{Text: "#tag @bob", Key: "k", Media: []string{w.picture(p, "grey")}})
+	w.write(schema.PutFormerFile(post, post, schema.FileHashes{}))
 	w.addDetailedPosts(p)
 	synctest.Wait()
 	w.follow(eve, ann)

@@ -91,8 +91,15 @@ func TestRemoteEvidenceOutlivesItsAccountUntilItIsPurged(t *testing.T) {
 
 		w.Succeeds(op.Moderate(ctx, social.NewAction{Action: social.ActPurge, Report: r.ID, Reason: "illegal"}))
 		time.Sleep(30 * time.Second)
-		for _, url := range []string{r.Media[0], copied.Media[0].URL, publish(other).Media[0].URL} {
+		for _, url := range []string{r.Media[0], copied.Media[0].URL} {
 			w.Refused(404, "")(op.LoadMedia(ctx, url, io.Discard))
+		}
+		later := publish(other)
+		time.Sleep(30 * time.Second)
+		for _, id := range []string{copied.ID, later.ID} {
+			var shown social.Post
+			w.Expect(http.StatusOK, 0, ada, "GET", "/v1/posts/"+id, nil, &shown)
+			w.Equal("[]", shown.Media)
 		}
 		for i := range w.Nodes {
 			w.Equal("0 0", w.BlockCount(i), w.Metric(i, "grapevine_federation_media_cache_bytes"))

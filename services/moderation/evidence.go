@@ -68,10 +68,11 @@ func (s *Service) keepEvidence(ctx, tx context.Context, in scope, m target, used
 			return k, err
 		}
 	}
+	post := m.post
 	if a.Action == social.ActPurge && m.isNamedByReport() { // the files that it has now were not shown
-		p.Media, p.Card = nil, nil
+		p.Media, p.Card, post = nil, nil, ""
 	}
-	hashes, err := s.Media.Hashes(ctx, false, fileIDs(p, report)...)
+	hashes, err := s.hashesToLog(ctx, post, fileIDs(p, report))
 	if hashes = schema.Union(hashes, report.files); len(hashes.Files) > 0 {
 		k.logged = []store.FieldValue{hashes.Field(schema.FieldFileHashes)}
 		k.bytes = len(k.logged[0].Value)
@@ -102,6 +103,20 @@ func (s *Service) keepEvidence(ctx, tx context.Context, in scope, m target, used
 	k.mutations, k.bytes = append(holdCopies(a, c.Copies), put), k.bytes+len(put.Value)
 	k.hasCase, k.from = true, report.ID
 	return k, nil
+}
+
+// maxLoggedFormer is the number of a post's former files that a report or an action keeps.
+const maxLoggedFormer = 40
+
+// hashesToLog identifies some files and, unless post is "", those that were edited out of that. So they can be purged
+// after it is deleted.
+func (s *Service) hashesToLog(ctx context.Context, post string, files []string) (schema.FileHashes, error) {
+	hashes, err := s.Media.Hashes(ctx, false, files...)
+	if err != nil || post == "" {
+		return hashes, err
+	}
+	former, err := s.Media.FormerFiles(ctx, post, maxLoggedFormer)
+	return schema.Union(hashes, former), err
 }
 
 // holdCopies returns the mutations that keep copies of files for as long as the case of an action.

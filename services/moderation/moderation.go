@@ -40,7 +40,8 @@ type Media interface {
 	Reinstate(ctx context.Context, id string) (social.Media, error)
 	Hashes(ctx context.Context, thorough bool, ids ...string) (schema.FileHashes, error)
 	FindCopies(ctx context.Context, h schema.FileHashes) (schema.FileHashes, []files.Use, error)
-	Purge(ctx context.Context, h schema.FileHashes) error
+	FormerFiles(ctx context.Context, post string, limit int) (schema.FileHashes, error)
+	Purge(ctx context.Context, h schema.FileHashes, subject string) error
 }
 
 // Inbox is the part of services/feeds/notify that has channels, and what staff want to hear of.

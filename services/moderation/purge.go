@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -55,8 +56,12 @@ func (s *Service) purge(ctx context.Context, o order, m target) (*social.Purged,
 	if err == nil {
 		err = plan.checkConfirmed(o.Confirm)
 	}
+	subject := m.post
+	if m.item.Profile {
+		subject = m.user.ID
+	}
 	if err == nil {
-		err = s.Media.Purge(ctx, plan.hashes)
+		err = s.Media.Purge(ctx, plan.hashes, subject)
 	}
 	if err != nil {
 		return nil, err
@@ -204,7 +209,8 @@ func (s *Service) keepOnly(ctx context.Context, f *shownFiles, id string) error 
 }
 
 // shownFiles returns the files of the reports that a purge names, whatever the author has put in their place since.
-// Without a report, it returns those that the target has, and those of its reports and earlier actions.
+// Without a report, it returns those that the target has or was edited to lose, and those of its reports and earlier
+// actions.
 func (s *Service) shownFiles(ctx context.Context, who social.Identity, m target) (f shownFiles, err error) {
 	f.copies = map[string]string{}
 	isSameReport := func(e schema.LoggedAction) bool { return e.Report == m.report.ID }
@@ -228,6 +234,13 @@ func (s *Service) shownFiles(ctx context.Context, who social.Identity, m target)
 	}
 	if m.post == "" && f.isEditable { // what a profile or a key has had before is a different matter
 		return f, nil
+	}
+	if m.post != "" {
+		former, err := s.Media.FormerFiles(ctx, m.post, math.MaxInt)
+		if err != nil {
+			return f, err
+		}
+		f.logged = append(f.logged, former)
 	}
 	for _, state := range []string{social.ReportOpen, social.ReportResolved} {
 		_, err = s.firstIn(ctx, state, m.user.ID, func(c complaint) bool {

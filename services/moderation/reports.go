@@ -105,7 +105,7 @@ func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r 
 		if err := s.preserve(ctx, r.ID, p, copies); err != nil {
 			return r, err
 		}
-		files, err := s.Media.Hashes(ctx, false, fileIDs(social.Post{}, complaint{Report: r, copies: copies})...)
+		files, err := s.hashesToLog(ctx, r.Post, fileIDs(social.Post{}, complaint{Report: r, copies: copies}))
 		if err != nil {
 			return r, err
 		}

@@ -44,7 +44,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, id string, ch
 			m.Focus, fields = f, append(fields, schema.FocusField(*f))
 		}
 		if change.Thumbnail != "" && (m.Thumbnail == nil || m.Thumbnail.ID != change.Thumbnail) {
-			if ms, err = s.setThumbnail(tx, who, &m.Media, change.Thumbnail); err != nil {
+			if ms, err = s.setThumbnail(tx, who, &m, change.Thumbnail); err != nil {
 				return social.Media{}, err
 			}
 			fields = append(fields, schema.ThumbnailField(m.Media))
@@ -76,7 +76,9 @@ func checkDescription(d string) error {
 
 // setThumbnail makes an upload the thumbnail of m. It returns the mutations that keep the image for
 // as long as m exists, and delete the previous one.
-func (s *Service) setThumbnail(ctx context.Context, who social.Identity, m *social.Media, id string) ([]store.Mutation, error) {
+func (s *Service) setThumbnail(
+	ctx context.Context, who social.Identity, m *schema.Medium, id string,
+) ([]store.Mutation, error) {
 	if m.IsPicture() {
 		return nil, social.InvalidField("thumbnail", "is only for video and audio; an image is its own preview")
 	}
@@ -101,6 +103,13 @@ func (s *Service) setThumbnail(ctx context.Context, who social.Identity, m *soci
 	ms := schema.UseMedia(schema.Thumbnail(m.ID, id))
 	if m.Thumbnail != nil {
 		ms = append(ms, schema.EndMedia(schema.Thumbnail(m.ID, m.Thumbnail.ID))...)
+	}
+	if m.Thumbnail != nil && m.UsedBy != "" {
+		former, err := s.Remember(ctx, m.UsedBy, m.Thumbnail.ID)
+		if err != nil {
+			return nil, err
+		}
+		ms = append(ms, former...)
 	}
 	m.Thumbnail, m.PreviewURL, m.BlurHash = &social.Thumbnail{ID: id, Width: image.Width, Height: image.Height}, image.PreviewURL, image.BlurHash
 	return ms, nil
@@ -127,8 +136,5 @@ func (s *Service) updatePost(ctx context.Context, m schema.Medium) ([]store.Muta
 			p.Media[i] = m.Media
 		}
 	}
-	if s.cfg.HasFederated == nil || !s.cfg.HasFederated(ctx) {
-		return schema.ChangePost(p, schema.MediaFields(p.Media)...), nil
-	}
-	return schema.Amend(p, s.cfg.Now(), schema.MediaFields(p.Media)...), nil
+	return s.amend(ctx, p, schema.MediaFields(p.Media)...), nil
 }

@@ -8,6 +8,7 @@ import (
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -60,13 +61,33 @@ func (s *Service) withCopies(ctx context.Context, h schema.FileHashes) (schema.F
 			if err != nil {
 				return h, err
 			}
-			if h.Covers(other) {
-				examined[id], copies = true, append(copies, other)
+			if !h.Covers(other) {
+				continue
 			}
+			video, err := s.convertedFrom(ctx, id)
+			if err != nil {
+				return h, err
+			}
+			examined[id], copies = true, append(copies, other, video)
 		}
 		sought = schema.Union(copies...)
 	}
 	return h, nil
+}
+
+// convertedFrom identifies the video that a file is served in place of, if there is one.
+func (s *Service) convertedFrom(ctx context.Context, id string) (none schema.FileHashes, _ error) {
+	m, err := s.find(ctx, id)
+	if err == nil {
+		m, err = s.find(ctx, m.UsedBy)
+	}
+	switch {
+	case err != nil && social.KindOf(err) != social.NotFound:
+		return none, err
+	case err != nil || m.Conversion != id:
+		return none, nil
+	}
+	return s.Hashes(ctx, false, m.ID)
 }
 
 // candidates returns the files that begin like some content, or are listed under its sums.

@@ -67,7 +67,7 @@ func (s *Service) cached(f remoteFile) (cachedFile, error) {
 // cachedOrMade is like cached, for any file that fill puts into the cache. It starts fill only if fewer than most are running.
 func (s *Service) cachedOrMade(name, owner string, most int, fill func(context.Context) error) (cachedFile, error) {
 	if s.isPurgedCopy(name, schema.Medium{}) {
-		return cachedFile{}, none(name)
+		return cachedFile{}, errPurgedCopy
 	}
 	ds := &s.downloads
 	ds.mu.Lock()
@@ -145,7 +145,7 @@ func (s *Service) download(ctx context.Context, f remoteFile) error {
 		return m.Media, s.cache.put(f.ID, m, content)
 	})
 	if errors.Is(err, errPurged) {
-		return none(f.ID) // not unfit, which would link to it
+		return errPurgedCopy // not unfit, which would link to it
 	}
 	if kind := social.KindOf(err); kind == social.Invalid || kind == social.TooLarge {
 		return unfit(f.Source)

@@ -51,7 +51,7 @@ func (s *Service) ExamineStored(ctx context.Context, id string) error {
 	case errors.Is(err, errDownloading):
 		return social.Errorf(social.Unavailable, "the file is still being fetched")
 	case err != nil:
-		return err
+		return s.removeIfPurged(ctx, id, err)
 	}
 	return s.record(ctx, m, found)
 }

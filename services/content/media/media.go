@@ -87,7 +87,7 @@ func New(cfg Config) *Service {
 		cfg.MaxPixels = 50_000_000
 	}
 	if cfg.Purges == nil {
-		cfg.Purges = NewPurges(cfg.Rows)
+		cfg.Purges = NewPurges(cfg.Rows, cfg.HasFederated, cfg.Now)
 	}
 	discardLeftovers(cfg.Dir)
 	s := &Service{

@@ -2,6 +2,7 @@ package media
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,6 @@ import (
 	"time"
 
 	"grapevine/services/platform/consistency"
-	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/tasks"
 	"grapevine/services/social"
@@ -30,14 +30,30 @@ const (
 
 var errPurged = social.InvalidField("file", "is not allowed in this community").WithCode(social.CodeContentNotAllowed)
 
-// Purges is a node's copy of the rows of schema.Purged. It is safe for concurrent use.
-type Purges struct {
-	rows   store.Rows
-	purges atomic.Pointer[purges]
+// errPurgedCopy is returned for a file of another server. Its code reaches other nodes, but no client.
+var errPurgedCopy = social.Errorf(social.NotFound, "the file is purged").WithCode(social.CodeContentNotAllowed)
+
+// removeIfPurged takes the error of opening the copy of another server's file. If that is errPurgedCopy, it
+// removes the file, which no purge has found because only its content tells.
+func (s *Service) removeIfPurged(ctx context.Context, id string, err error) error {
+	if social.CodeOf(err) != social.CodeContentNotAllowed {
+		return err
+	}
+	return cmp.Or(s.Remove(ctx, id), none(id))
 }
 
-// NewPurges returns a copy that is still empty.
-func NewPurges(rows store.Rows) *Purges { return &Purges{rows: rows} }
+// Purges is a node's copy of the rows of schema.Purged. It is safe for concurrent use.
+type Purges struct {
+	rows         store.Rows
+	hasFederated func(context.Context) bool
+	now          func() time.Time
+	purges       atomic.Pointer[purges]
+}
+
+// NewPurges returns a copy that is still empty. Its arguments are as in Config.
+func NewPurges(rows store.Rows, hasFederated func(context.Context) bool, now func() time.Time) *Purges {
+	return &Purges{rows: rows, hasFederated: hasFederated, now: now}
+}
 
 // purges is one version of the copy.
 type purges struct {
@@ -55,7 +71,8 @@ const (
 	byPlan purgeKind = "\x01"
 )
 
-func (s *Purges) isPurged(names ...string) bool {
+// IsPurged reports whether this node knows any of some files or hashes to be purged.
+func (s *Purges) IsPurged(names ...string) bool {
 	known := s.purges.Load()
 	return known != nil && slices.ContainsFunc(names, func(name string) bool {
 		_, isPurged := known.names[name]
@@ -66,16 +83,16 @@ func (s *Purges) isPurged(names ...string) bool {
 // isPurgedCopy reports whether a file must not be in the cache.
 func (s *Purges) isPurgedCopy(name string, m schema.Medium) bool {
 	id, _, _ := strings.Cut(name, renditionSuffix)
-	return s.isPurged(append(strings.Fields(m.Hashes), id)...)
+	return s.IsPurged(append(strings.Fields(m.Hashes), id)...)
 }
 
 // isPurgedFile reports whether a file must not be served although it has a row.
 func (s *Purges) isPurgedFile(id string, m schema.Medium) bool {
-	return s.isPurged(id) || slices.ContainsFunc(strings.Fields(m.Hashes), s.hidesCopies)
+	return s.IsPurged(id) || slices.ContainsFunc(strings.Fields(m.Hashes), s.hidesCopies)
 }
 
 func (s *Purges) hidesCopies(hash string) bool {
-	return s.isPurged(hash) && s.purges.Load().names[hash] == byHashes
+	return s.IsPurged(hash) && s.purges.Load().names[hash] == byHashes
 }
 
 // Purged returns the function that reports whether any of some hashes is purged. It first looks for new purges.
@@ -83,7 +100,7 @@ func (s *Purges) Purged(ctx context.Context) func(hashes ...string) bool {
 	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
 	defer cancel()
 	_ = s.readPurges(ctx) // otherwise the known ones apply
-	return s.isPurged
+	return s.IsPurged
 }
 
 // screened wraps an upload and its keep, so that purged content is refused, and other content gets its hashes.
@@ -102,8 +119,9 @@ func (s *Service) screened(r io.Reader, add keep) (io.Reader, keep) {
 	}
 }
 
-// Purge destroys the result of FindCopies on all nodes for good.
-func (s *Service) Purge(ctx context.Context, h schema.FileHashes) error {
+// Purge destroys the result of FindCopies on all nodes for good, and takes the files out of what shows them. subject
+// is a post or profile that the caller removes, or "". That still names its files, so a purge can be repeated.
+func (s *Service) Purge(ctx context.Context, h schema.FileHashes, subject string) error {
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(h.Blocks, h.Sums, h.Files, h.Cached))))
 	for names := range slices.Chunk(slices.DeleteFunc(all, s.hidesCopies), purgeRows) { // those must go on hiding them
 		ms := []store.Mutation{{Key: schema.LastPurge(), Op: store.Put}}
@@ -115,8 +133,8 @@ func (s *Service) Purge(ctx context.Context, h schema.FileHashes) error {
 		}
 	}
 	for _, id := range h.Files {
-		if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{files.Remove(id)}}); err != nil {
-			return fmt.Errorf("delete file %s: %w", id, err)
+		if err := s.remove(ctx, id, subject); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -21,7 +21,7 @@ func TestACopyThatAnEarlierReleaseHasHiddenStaysHiddenWhenThePurgeIsRepeated(t *
 	w.must(err)
 	w.Purged(t.Context()) // reads them
 
-	w.must(w.Purge(t.Context(), schema.FileHashes{Blocks: []string{hash}}))
+	w.must(w.Purge(t.Context(), schema.FileHashes{Blocks: []string{hash}}, ""))
 	w.Purged(t.Context())
 	if _, err := w.Open(t.Context(), copied.ID, false); social.KindOf(err) != social.NotFound {
 		t.Errorf("opening the copy: %v", err)

@@ -171,7 +171,7 @@ func (s *Service) openRemote(ctx context.Context, m schema.Medium, v version, po
 		_ = s.record(recording, m, found) // the next reader tries again
 	}
 	if err != nil {
-		return Content{}, err
+		return Content{}, s.removeIfPurged(ctx, m.ID, err)
 	}
 	if v == preview && copied.PreviewSize == 0 && copied.IsPicture() {
 		v = original

@@ -14,6 +14,13 @@ import (
 	"grapevine/store"
 )
 
+// Media is the part of services/content/media that concerns purges.
+type Media interface {
+	// Remember returns the mutations that let a purge of a post find files that it is about to lose.
+	Remember(ctx context.Context, post string, files ...string) ([]store.Mutation, error)
+	IsPurged(names ...string) bool
+}
+
 // media returns who's uploads for a post, in the order of ids. A file belongs to only one post, and
 // is deleted with it.
 func (s *Service) media(ctx context.Context, who social.Identity, post string, ids []string) ([]social.Media, error) {
@@ -103,5 +110,23 @@ func (s *Service) replaceMedia(ctx context.Context, who social.Identity, p *soci
 	}
 	had := p.Media
 	p.Media = has
-	return append(edit, changeMedia(p.ID, had, has)...), nil
+	former, err := s.rememberMedia(ctx, p.ID, had, has)
+	return slices.Concat(edit, changeMedia(p.ID, had, has), former), err
+}
+
+// rememberMedia returns the mutations that let a purge find the files that an edit takes out of a post.
+func (s *Service) rememberMedia(ctx context.Context, post string, had, has []social.Media) ([]store.Mutation, error) {
+	if s.files == nil {
+		return nil, nil
+	}
+	var lost []string
+	for _, m := range had {
+		if slices.ContainsFunc(has, func(kept social.Media) bool { return kept.ID == m.ID }) {
+			continue
+		}
+		if lost = append(lost, m.ID); m.Thumbnail != nil {
+			lost = append(lost, m.Thumbnail.ID)
+		}
+	}
+	return s.files.Remember(ctx, post, lost...)
 }

@@ -42,6 +42,8 @@ type Config struct {
 	Policy Policy
 	// Federation finds what other servers have. If nil, there are none.
 	Federation Federation
+	// Media, which may be nil, knows what purges need.
+	Media Media
 	// HandleDomain, if not nil, returns a further domain of members' addresses, or "".
 	HandleDomain func() string
 	// PublicURL is the cluster's address. If it is set, @name@host is a mention only for its host.
@@ -81,7 +83,8 @@ type Service struct {
 	autoDeletions   *rate.Limiter
 	alertAutoDelete func(ctx context.Context, user string) error
 	steady          func() bool
-	// These five may be nil.
+	// These may be nil.
+	files        Media
 	federation   Federation
 	handleDomain func() string
 	policy       Policy
@@ -106,7 +109,7 @@ func New(cfg Config) *Service {
 	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	s.autoDeletions = rate.NewLimiter(rate.Every(time.Minute/deletionsOfNode), deletionsOfNode)
 	s.issuers = issuers.Service{Rows: cfg.Rows, Secrets: cfg.Secrets}
-	s.alertAutoDelete, s.steady = cfg.AlertAutoDelete, cfg.Steady
+	s.alertAutoDelete, s.steady, s.files = cfg.AlertAutoDelete, cfg.Steady, cfg.Media
 	if s.steady == nil {
 		s.steady = func() bool { return true }
 	}

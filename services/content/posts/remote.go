@@ -210,6 +210,10 @@ func (r RemotePost) fileMutations(post string) (ms []store.Mutation) {
 // updateRemote applies a version of a stored post. Only a later one with other content is an edit. Others can still have
 // new votes and totals, or a parent, group or quote that was not available before. The audience never changes.
 func (s *Service) updateRemote(ctx, tx context.Context, stored social.Post, r RemotePost) error {
+	if s.files != nil { // its server still names them
+		isPurged := func(f schema.RemoteFile) bool { return s.files.IsPurged(f.In(r.Author, stored.ID).ID) }
+		r.Files = slices.DeleteFunc(slices.Clone(r.Files), isPurged)
+	}
 	r.setID(stored.ID)
 	ms := []store.Mutation{schema.Set(schema.Post(r.ID))}
 	switch r.version(stored) {
@@ -220,7 +224,11 @@ func (s *Service) updateRemote(ctx, tx context.Context, stored social.Post, r Re
 			return err
 		}
 		if r.differsFrom(stored) {
-			ms = r.edit(stored)
+			former, err := s.rememberMedia(tx, stored.ID, stored.Media, r.Media)
+			if err != nil {
+				return err
+			}
+			ms = append(r.edit(stored), former...)
 		} else { // its time still outdates earlier edits
 			ms[0].Fields = append(ms[0].Fields, schema.Time(schema.FieldAmended, *r.EditedAt))
 		}

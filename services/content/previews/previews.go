@@ -41,6 +41,7 @@ type Posts interface {
 type Media interface {
 	UploadCardPicture(ctx context.Context, owner string, r io.Reader) (social.Media, error)
 	CopyCardPicture(ctx context.Context, owner, id string) (social.Media, error)
+	Remember(ctx context.Context, post string, files ...string) ([]store.Mutation, error)
 }
 
 // Web fetches pages and images from other websites.

@@ -65,6 +65,13 @@ func (s *Service) attach(ctx context.Context, id, link string) error {
 	if stored.Image != nil {
 		ms = append(ms, schema.EndMedia(schema.PostMedia(id, stored.Image.ID))...)
 	}
+	if stored.Image != nil && stored.IsCard {
+		former, err := s.Media.Remember(ctx, id, stored.Image.ID)
+		if err != nil {
+			return err
+		}
+		ms = append(ms, former...)
+	}
 	if fetched.Image != nil {
 		ms = append(ms, schema.UseMedia(schema.PostMedia(id, fetched.Image.ID))...)
 	}

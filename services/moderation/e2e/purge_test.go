@@ -255,10 +255,12 @@ func TestACopyFromTheOtherSideOfASplitIsDeletedAfterTheHeal(t *testing.T) {
 				post, _ := postPicture(w, "ada", noise(1, 1200))
 				heal := w.Split()
 				late := testenv.Must(w.As("bob", there).Upload(ctx, noise(1, 1200), ""))
+				his := testenv.Must(w.As("bob", there).Post(ctx, client.NewPost{Media: []string{late.ID}})).ID
 				w.Moderate(here, social.NewAction{Action: social.ActPurge, Post: post})
 				heal()
 				w.Equal("0", blocksOnAllDisks(w))
 				w.Refused(404, "")(w.As("bob", there).Media(ctx, late.ID))
+				w.Equal("[]", testenv.Must(w.As("bob", there).GetPost(ctx, his)).Media)
 			})
 		})
 	}
@@ -335,7 +337,7 @@ func TestARemovedPostLosesOnlyTheFileThatIsPurgedFromAnother(t *testing.T) {
 		w.Moderate(0, purge)
 
 		grantAppeal(w, removal)
-		w.Succeeds(w.As("bob", 1).GetPost(ctx, post))
+		w.Equal("1", len(testenv.Must(w.As("bob", 1).GetPost(ctx, post)).Media))
 		w.Refused(404, "")(w.As("bob", 1).LoadMedia(ctx, social.MediaURL(pictures[0], false), io.Discard))
 		w.Succeeds(w.As("bob", 1).LoadMedia(ctx, social.MediaURL(pictures[1], false), io.Discard))
 	})

@@ -39,6 +39,8 @@ type CollectorConfig struct {
 	Changed func(ctx context.Context, ids []store.BlockID) error
 	// Purged returns the blocks that this node knows to be purged. The set only grows.
 	Purged func() map[store.BlockID]bool
+	// Remove removes a file that has a purged block.
+	Remove func(ctx context.Context, id string) error
 	Now    func() time.Time // nil means time.Now
 	Logger *slog.Logger     // nil means none
 	// Outcome, if not nil, shows whether following the log works.
@@ -128,7 +130,7 @@ func (k *Collector) removePurged(ctx context.Context) error {
 		}
 		ids, err := Using(k.cfg.Held, block) // removing these changes the uses, and so leads to any others
 		for i := 0; i < len(ids) && err == nil; i++ {
-			err = k.write(ctx, Remove(ids[i]))
+			err = k.cfg.Remove(ctx, ids[i])
 		}
 		if err == nil {
 			k.cleared[block] = true

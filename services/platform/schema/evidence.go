@@ -114,8 +114,17 @@ const maxLoggedBlocks = 200
 
 // Field returns the hashes as a field of an action or a report.
 func (h FileHashes) Field(id uint8) store.FieldValue {
+	return store.FieldValue{ID: id, Value: h.logged()}
+}
+
+func (h FileHashes) logged() []byte {
 	h.Blocks = h.Blocks[:min(len(h.Blocks), maxLoggedBlocks)]
-	return store.FieldValue{ID: id, Value: Document(h)}
+	return Document(h)
+}
+
+// PutFormerFile returns the mutation that keeps the Document of the hashes of a file that a post has lost.
+func PutFormerFile(post, file string, h FileHashes) store.Mutation {
+	return store.Mutation{Key: pair(FamilyFormerFile, post, file), Op: store.Put, Value: h.logged()}
 }
 
 // DecodeFileHashes reads such a field, which may be missing.

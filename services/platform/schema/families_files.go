@@ -46,6 +46,10 @@ var (
 	FamilyPostMedia = family(Kind{Number: 66, Name: "post media", Key: Parts{postID("post"), label("file")},
 		Origin: source, Lifetime: withPost, Handler: leader,
 		Export: imported, Restore: Restore{Phase: PhaseUses}, Feed: notFed(inParent), Access: Neutral})
+	FamilyFormerFile = family(Kind{Number: 213, Name: "former files", Key: Parts{postID("post"), label("file")},
+		Origin: source, Lifetime: withPost, Handler: leader,
+		Export: notExported(inParent), Restore: notRestored(inParent), Feed: notFed(inParent), Access: Neutral,
+		Feature: feature(Feature{Name: "purging the files that were edited out of a post", Version: 7, Before: written})})
 	FamilyProfilePicture = family(Kind{Number: 67, Name: "profile images", Key: Parts{userID("user"), label("file")},
 		Origin: source, Lifetime: withAccount, Handler: leader,
 		Export: imported, Restore: Restore{Phase: PhaseUses}, Feed: notFed(inParent), Access: Neutral})

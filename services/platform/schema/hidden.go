@@ -66,10 +66,21 @@ func WrittenAt(row, post crdt.Row) hlc.Timestamp {
 }
 
 // Post decodes the post, given its ID.
-func (h Hidden) Post(id string) (social.Post, error) {
+func (h Hidden) Post(id string) (social.Post, error) { return DecodePost(id, h.Row()) }
+
+// Row returns the row that the post has had.
+func (h Hidden) Row() crdt.Row {
 	row := crdt.Row{Births: []crdt.Birth{{Value: h.Value}}}
 	for _, f := range h.Fields.Fields() {
 		row.Fields = append(row.Fields, crdt.Field{ID: f.ID, Value: f.Value})
 	}
-	return DecodePost(id, row)
+	return row
+}
+
+// Set returns the mutation that writes fields of the post while it is hidden.
+func (h Hidden) Set(post string, fields ...store.FieldValue) store.Mutation {
+	for _, f := range fields {
+		h.Fields[f.ID] = f.Value
+	}
+	return store.Mutation{Key: HiddenPost(post), Op: store.Put, If: store.IfExists, Value: Document(h)}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -235,6 +236,20 @@ func MediaFields(all []social.Media) []store.FieldValue {
 	}
 	if len(details) > 0 {
 		fields = append(fields, store.FieldValue{ID: FieldMediaDetails, Value: Document(details)})
+	}
+	return fields
+}
+
+// OnlyMediaFields is like MediaFields, but also overwrites what a post's row says about any other file.
+func OnlyMediaFields(p social.Post, all []social.Media) []store.FieldValue {
+	fields, documents := MediaFields(all), []uint8{FieldMediaDetails}
+	if p.Origin != nil {
+		fields, documents = append(fields, FindingFields(all)...), append(documents, FieldFindings)
+	}
+	for _, id := range documents {
+		if !slices.ContainsFunc(fields, func(f store.FieldValue) bool { return f.ID == id }) {
+			fields = append(fields, store.FieldValue{ID: id, Value: Document(struct{}{})})
+		}
 	}
 	return fields
 }
