@@ -278,8 +278,6 @@ func deletingAccountRemovesItsData(t *testing.T, a, b config.Ready, ada, bob *ap
 			return err == nil && len(p.Items) == 0
 		})
 	}
-	soon(t, "her name is free", func() bool {
-		_, err := bob.at(b).SignUp(t.Context(), client.SignUp{Username: "ada", Password: "a long password"})
-		return err == nil
-	})
+	_, err = bob.at(b).SignUp(t.Context(), client.SignUp{Username: "ada", Password: "a long password"})
+	wantStatus(t, "a sign-up with her name", err, http.StatusConflict)
 }

@@ -44,7 +44,10 @@ func (a *api) userRoutes() {
 	register(a, account.scoped("write:accounts"), huma.Operation{
 		OperationID: "update-user", Method: http.MethodPatch, Path: "/v1/users/{user}", Tags: tags,
 		Summary:     "Update your account",
-		Description: "Fields are updated independently: when nodes change several at once, the latest change to each field wins. Your old username becomes available to others at once. If a network split heals and an earlier claim to your new username turns up, your account gets another name and a notice.",
+		Description: "Fields are updated independently: when nodes change several at once, the latest change to each " +
+			"field wins. Your old username stays yours, and leads to your account; you can have 20 of those. " +
+			"If a network split heals and an earlier claim to your new username turns up, your account gets another " +
+			"name and a notice.",
 	}, a.updateUser)
 	register(a, account.with(slow), huma.Operation{
 		OperationID: "set-password", Method: http.MethodPut, Path: "/v1/users/{user}/password", Tags: tags,

@@ -9,7 +9,6 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/testnet/simcluster"
@@ -45,7 +44,7 @@ func TestFullDisksRefuseNewDataButNotLogInsOrDeletions(t *testing.T) {
 				s.Moderate(0, social.NewAction{Action: social.ActSuspend, User: ian.ID})
 				s.Succeeds(s.Operator().ChangeSettings(s.T.Context(), social.SettingsPatch{RemoteDays: new(7)}))
 				s.Expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/users/me", simcluster.Proof, nil)
-				s.NothingRemains(eve, []string{short, liked}, schema.Name("eve")) // a community that federates never reuses a name
+				s.NothingRemains(eve, []string{short, liked})
 				s.Converge()
 			})
 		})

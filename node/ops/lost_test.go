@@ -128,6 +128,15 @@ func TestACommunityStaysClosedWhenItsSettingsAreLost(t *testing.T) {
 
 func TestAMemberKeepsAUsernameThatWasLost(t *testing.T) {
 	t.Parallel()
+	keepsLostName(t, false)
+}
+
+func TestAMemberKeepsAFormerNameThatWasLost(t *testing.T) {
+	t.Parallel()
+	keepsLostName(t, true)
+}
+
+func keepsLostName(t *testing.T, isFormer bool) {
 	sixOwners.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		r := s.Nodes[0].Store().Ring()
 		sameOwners := func(a, b store.Slot) bool {
@@ -142,6 +151,11 @@ func TestAMemberKeepsAUsernameThatWasLost(t *testing.T) {
 			if !sameOwners(slot, schema.User(who.ID).Slot) && !sameOwners(slot, schema.User(social.Operators).Slot) {
 				ada = who
 			}
+		}
+		present := name
+		if isFormer {
+			present = "lovelace"
+			s.Expect(http.StatusOK, 0, ada, "PATCH", "/v1/users/me", map[string]string{"username": present}, nil)
 		}
 		loseOwnersOf(s, schema.Name(name).Slot)
 		if status := signUpStatus(s, 0, name); status != http.StatusServiceUnavailable {
@@ -160,7 +174,10 @@ func TestAMemberKeepsAUsernameThatWasLost(t *testing.T) {
 			}
 			return nil
 		})
-		if who, status := s.LogIn(0, name, "a long password"); status >= 300 || who.ID != ada.ID {
+		var holder social.User
+		s.Expect(http.StatusOK, 0, nil, "GET", "/v1/users/@"+name, nil, &holder)
+		s.Equal(ada.ID, holder.ID)
+		if who, status := s.LogIn(0, present, "a long password"); status >= 300 || who.ID != ada.ID {
 			s.T.Errorf("a login gets %d, as %+v", status, who)
 		}
 		if status := signUpStatus(s, 0, "eve"); status != http.StatusForbidden {

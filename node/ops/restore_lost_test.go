@@ -263,20 +263,24 @@ func TestRestoredAccountsListTheRepliesAndMessagesThatExistElsewhere(t *testing.
 	})
 }
 
-func TestARestoredAccountKeepsItsNewerName(t *testing.T) {
+func TestARestoredAccountHasItsLastNameAndKeepsTheOthers(t *testing.T) {
 	t.Parallel()
 	withLoss(t, 0, func(l *loss) {
 		l.spareSettings()
 		bob, ada := l.account(false), l.account(true)
-		former, newer := fmt.Sprint("user", l.names), l.name()
+		names := []string{fmt.Sprint("user", l.names), l.name(), l.name(), l.name(), l.name()}
 		l.backUp()
-		l.Expect(http.StatusOK, 0, ada, "PATCH", "/v1/users/me", map[string]string{"username": newer}, nil)
+		for _, name := range names[1:] {
+			l.Expect(http.StatusOK, 0, ada, "PATCH", "/v1/users/me", map[string]string{"username": name}, nil)
+		}
 		l.Settle()
-		l.Expect(http.StatusOK, 0, bob, "PATCH", "/v1/users/me", map[string]string{"username": former}, nil)
 		loseOwnersOf(l.Simulation, schema.User(ada.ID).Slot)
 		l.restore()
-		l.hasName(bob, former)
-		l.hasName(ada, newer)
+		l.hasName(ada, names[len(names)-1])
+		time.Sleep(2 * time.Minute) // longer than an abandoned claim lasts
+		for _, name := range names {
+			l.Expect(http.StatusConflict, 0, bob, "PATCH", "/v1/users/me", map[string]string{"username": name}, nil)
+		}
 	})
 }
 

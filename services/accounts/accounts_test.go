@@ -11,6 +11,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
 )
@@ -86,11 +87,11 @@ func TestProfileFieldsChangedDuringSplitMerge(t *testing.T) {
 	})
 }
 
-func TestRenamedAccountIsFoundOnlyByNewName(t *testing.T) {
+func TestAFormerNameLeadsToItsAccountAndNobodyElseGetsIt(t *testing.T) {
 	t.Parallel()
 	simcluster.Sharded.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		ada := s.SignUp(0, "ada")
-		s.SignUp(1, "bob")
+		bob := s.SignUp(1, "bob")
 		s.Expect(http.StatusConflict, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "Bob"}, nil)
 		s.Expect(http.StatusUnprocessableEntity, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "adm1n"}, nil)
 		var u ownView
@@ -98,22 +99,29 @@ func TestRenamedAccountIsFoundOnlyByNewName(t *testing.T) {
 		if u.Username != "lovelace" || u.DisplayName != "lovelace" || u.ID != ada.ID {
 			t.Errorf("renamed to %+v", u)
 		}
-		s.Expect(http.StatusNotFound, 2, ada, "GET", "/v1/users/@ada", nil, nil)
 		s.Expect(http.StatusOK, 2, ada, "GET", "/v1/users/@lovelace", nil, nil)
 		if _, code := s.LogIn(2, "lovelace", "a long password"); code != http.StatusCreated {
 			t.Errorf("log-in by the new name: %d", code)
 		}
-		s.Eventually("the old name is free", func() error {
-			if code := s.Do(2, &simcluster.Account{}, "POST", "/v1/users", textFields{"username": "ada", "password": "a long password"}, nil); code != http.StatusCreated {
-				return fmt.Errorf("%d", code)
-			}
-			return nil
-		})
-		s.Expect(http.StatusOK, 0, ada, "GET", "/v1/users/"+ada.ID, nil, &u)
-		if u.Username != "lovelace" {
-			t.Errorf("after another took the old name: %+v", u)
-		}
+		staysTaken(s, "ada")
+		s.Expect(http.StatusConflict, 0, bob, "PATCH", "/v1/users/me", textFields{"username": "ada"}, nil)
+		s.Expect(http.StatusOK, 0, nil, "GET", "/v1/users/@ada", nil, &u)
+		s.Equal(ada.ID+" lovelace", u.ID, u.Username)
+		answer := s.Publish(0, bob, "@ada between us", "", social.Direct)
+		s.Shows(1, ada, "/v1/timelines/mentions", answer)
+
+		s.Expect(http.StatusOK, 2, ada, "PATCH", "/v1/users/me", textFields{"username": "ada"}, nil)
+		staysTaken(s, "lovelace")
 	})
+}
+
+func staysTaken(s *simcluster.Simulation, name string) {
+	s.T.Helper()
+	time.Sleep(2 * time.Minute) // longer than an abandoned claim lasts
+	for node := range s.Nodes {
+		signUp := textFields{"username": name, "password": "a long password"}
+		s.Expect(http.StatusConflict, node, nil, "POST", "/v1/users", signUp, nil)
+	}
 }
 
 func TestEarlierNameClaimWinsAfterSplitAndLoserIsNotified(t *testing.T) {
@@ -302,7 +310,7 @@ func postTexts(s *simcluster.Simulation, i int, who *simcluster.Account, path st
 	}
 }
 
-func TestDeletedAccountLeavesNoNamesOrNotices(t *testing.T) {
+func TestTheNamesOfADeletedAccountLeadNowhereAndStayTaken(t *testing.T) {
 	t.Parallel()
 	simcluster.Sharded.Simulate(t, simcluster.LAN, func(s *simcluster.Simulation) {
 		ada := s.SignUp(0, "ada")
@@ -310,12 +318,7 @@ func TestDeletedAccountLeavesNoNamesOrNotices(t *testing.T) {
 		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@lovelace", simcluster.Proof, nil)
 		for _, name := range []string{"ada", "lovelace"} {
 			expectEverywhere(s, http.StatusNotFound, nil, "GET", "/v1/users/@"+name)
-			s.Eventually(name+" is free", func() error {
-				if code := s.Do(1, &simcluster.Account{}, "POST", "/v1/users", textFields{"username": name, "password": "a long password"}, nil); code != http.StatusCreated {
-					return fmt.Errorf("%d", code)
-				}
-				return nil
-			})
+			staysTaken(s, name)
 		}
 	})
 }

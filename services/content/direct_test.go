@@ -35,11 +35,11 @@ func TestDirectPostReachesOnlyItsRecipients(t *testing.T) {
 		w.Succeeds(ada.Post(ctx, aside))
 		w.Succeeds(ada.DeletePost(ctx, testenv.Must(ada.Post(ctx, simcluster.DirectPost("secret: deleted, @carol", "@bob"))).ID))
 
-		// Carol takes over the username in a scheduled post before it is published.
+		// Carol cannot take over the username in a scheduled post before it is published.
 		w.Succeeds(ada.SchedulePost(ctx, simcluster.DirectPost("secret: later, @carol", "@bob"), time.Now().Add(time.Minute)))
 		w.Succeeds(bob.UpdateUser(ctx, client.Me, client.UserPatch{Username: new("robert")}))
 		w.Settle()
-		w.Succeeds(outsider.UpdateUser(ctx, client.Me, client.UserPatch{Username: new("bob")}))
+		w.Refused(409, "is taken")(outsider.UpdateUser(ctx, client.Me, client.UserPatch{Username: new("bob")}))
 		time.Sleep(time.Minute)
 
 		var archive bytes.Buffer

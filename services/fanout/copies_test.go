@@ -337,7 +337,7 @@ func TestARestoreBringsBackTheValuesOfExactlyTheFamiliesThatDeclareIt(t *testing
 				return all
 			}
 			switch got, want := of(back), of(lost); {
-			case f == schema.FamilyFormerName, f == schema.FamilyRestored: // fan-out has removed the first, and the restore writes the second
+			case f == schema.FamilyFormerName, f == schema.FamilyRestored: // the first were not lost, and the restore writes the second
 			case comesBack(f):
 				if !slices.Equal(got, want) || len(want) == 0 && kind.IsSource() {
 					t.Errorf("%s:\n got %q\nwant %q", kind.Name, got, want)

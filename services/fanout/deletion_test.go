@@ -330,6 +330,9 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 		w.must(w.users.Delete(t.Context(), ann, ann.User))
 		w.expireUploads()
 		before = append(before, store.Entry{Key: schema.Departed(ann.User)})
+		for _, name := range []string{"ann", "anna"} { // they stay taken
+			before = append(before, store.Entry{Key: schema.Name(name)}, store.Entry{Key: schema.FormerName(ann.User, name)})
+		}
 		check := func(when string) {
 			time.Sleep(time.Minute)
 			synctest.Wait()

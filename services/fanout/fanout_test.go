@@ -183,7 +183,7 @@ func TestDeletingAccountRemovesAllItsData(t *testing.T) {
 		if got := len(w.rows.Keys(schema.FamilyPost)); got != 1 {
 			t.Errorf("%d posts are left, want bob's", got)
 		}
-		w.signUp("ann") // the name is free
+		w.wantTaken("ann")
 	})
 }
 

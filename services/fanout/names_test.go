@@ -1,16 +1,13 @@
 package fanout_test
 
 import (
-	"fmt"
 	"slices"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"grapevine/services/fanout"
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -162,30 +159,27 @@ func TestTakenSubstituteNameIsSkipped(t *testing.T) {
 	})
 }
 
-func TestARenamedAccountsOldNameIsFree(t *testing.T) {
+func (w *fixture) wantTaken(name string) {
+	w.t.Helper()
+	time.Sleep(time.Hour) // longer than an abandoned claim lasts
+	_, err := w.users.Create(w.t.Context(), social.NewUser{Username: name, Password: "correct horse"})
+	if social.KindOf(err) != social.Conflict {
+		w.t.Errorf("a sign-up as %s: %v, want that the name is taken", name, err)
+	}
+}
+
+func TestARenamedAccountKeepsItsOldNameAndCanReturnToIt(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann := w.signUp("ann")
-		name := "anna"
-		_, err := w.users.Update(w.t.Context(), ann, "@ann", social.UserPatch{Username: &name})
-		w.must(err)
-		synctest.Wait()
-		if got := w.rows.Keys(schema.FamilyFormerName); len(got) != 0 {
-			t.Errorf("former names %v are left", got)
-		}
-		bob := w.signUp("ann")
-		if u := w.user(bob); u.Username != "ann" {
-			t.Errorf("%+v", u)
-		}
-		back := "ann"
-		_, err = w.users.Update(w.t.Context(), ann, "@anna", social.UserPatch{Username: &back})
-		if social.KindOf(err) != social.Conflict {
-			t.Errorf("a return to a name that another took: %v", err)
-		}
+		w.ok(w.users.Update(w.t.Context(), ann, ann.User, social.UserPatch{Username: new("anna")}))
+		w.wantTaken("ann")
+		w.ok(w.users.Update(w.t.Context(), ann, ann.User, social.UserPatch{Username: new("ann")}))
+		w.wantTaken("anna")
 	})
 }
 
-func TestDeletedAccountLeavesNoNoticesOrNames(t *testing.T) {
+func TestDeletedAccountLeavesNoNoticesAndKeepsItsNames(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		w.signUp("ann")
@@ -193,19 +187,14 @@ func TestDeletedAccountLeavesNoNoticesOrNames(t *testing.T) {
 		other := w.signUpAcrossSplit("ann")
 		w.deliverClaim(other, "ann")
 		synctest.Wait()
-		name := "renamed"
-		_, err := w.users.Update(w.t.Context(), other, other.User, social.UserPatch{Username: &name})
-		w.must(err)
+		w.ok(w.users.Update(w.t.Context(), other, other.User, social.UserPatch{Username: new("renamed")}))
 		w.must(w.users.Delete(w.t.Context(), other, other.User))
 		synctest.Wait()
-		for _, f := range []store.Family{schema.FamilyNotice, schema.FamilyFormerName} {
-			if keys := w.rows.Keys(f); len(keys) != 0 {
-				t.Errorf("%v are left", keys)
-			}
+		if keys := w.rows.Keys(schema.FamilyNotice); len(keys) != 0 {
+			t.Errorf("%v are left", keys)
 		}
-		if names := w.rows.Keys(schema.FamilyName); len(names) != 1 || names[0].Sort != "ann" {
-			t.Errorf("names %v, want the first account's", names)
-		}
+		w.wantTaken(social.SubstituteName("ann", other.User, 0))
+		w.wantTaken("renamed")
 	})
 }
 
@@ -239,56 +228,17 @@ func (w *fixture) claimants(name string) []string {
 	return users
 }
 
-func TestLaterClaimWinsIfEarlierIsReleasedFirst(t *testing.T) {
-	inBubble(t, func(w *fixture) {
-		// At first only the partition of the deleted account is processed.
-		partitionOf := func(k store.Key) store.Partition { return servicetest.PartitionOf(k.Slot) }
-		ann, name := w.signUp("ann"), "ann"
-		for i := 0; partitionOf(schema.User(ann.User)) == partitionOf(schema.Name(name)); i++ {
-			name = fmt.Sprint("ann", i)
-			ann = w.signUp(name)
-		}
-		time.Sleep(time.Second)
-		other := w.signUpAcrossSplit(name)
-		for partitionOf(schema.User(ann.User)) == partitionOf(schema.User(other.User)) {
-			w.write(store.Mutation{Key: schema.User(other.User), Op: store.Remove})
-			other = w.signUpAcrossSplit(name)
-		}
-		w.deliverClaim(other, name)
-		anna := "anna"
-		_, err := w.users.Update(w.t.Context(), ann, ann.User, social.UserPatch{Username: &anna})
-		w.must(err)
-		var settles atomic.Bool
-		w.start(newLog(w), true, func(c *fanout.Config) {
-			c.Lags = func(p store.Partition) bool {
-				return p != partitionOf(schema.User(ann.User)) && !settles.Load()
-			}
-		})
-		synctest.Wait()
-		settles.Store(true)
-		time.Sleep(time.Minute)
-		if u, claims := w.user(other), w.claimants(name); u.Username != name || !slices.Equal(claims, []string{other.User}) {
-			t.Errorf("%s bears the name %s, whose claims are by %v", other.User, u.Username, claims)
-		}
-	})
-}
-
-// Another node has released the name, and its user is about to take it again.
-func TestReclaimedFormerNameIsNotReleased(t *testing.T) {
+func TestAFormerNameWinsOverALaterClaimFromAcrossASplit(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		ann := w.signUp("ann")
-		name := "anna"
-		_, err := w.users.Update(w.t.Context(), ann, ann.User, social.UserPatch{Username: &name})
-		w.must(err)
+		w.ok(w.users.Update(w.t.Context(), ann, ann.User, social.UserPatch{Username: new("anna")}))
 		time.Sleep(time.Second)
-		w.write(store.Mutation{Key: schema.Name("ann"), Op: store.Put, Value: []byte(ann.User)})
+		other := w.signUpAcrossSplit("ann")
+		w.deliverClaim(other, "ann")
 		w.start(newLog(w), true, nil)
-		synctest.Wait()
-		if claims := w.claimants("ann"); !slices.Equal(claims, []string{ann.User}) {
-			t.Errorf("the name is claimed by %v", claims)
-		}
-		if left := w.rows.Keys(schema.FamilyFormerName); len(left) != 0 {
-			t.Errorf("former names %v are left", left)
+		time.Sleep(time.Hour)
+		if u, claims := w.user(other), w.claimants("ann"); u.Username == "ann" || !slices.Equal(claims, []string{ann.User}) {
+			t.Errorf("the later claimant is %s, and the name is claimed by %v", u.Username, claims)
 		}
 	})
 }

@@ -63,7 +63,7 @@ func TestEachSharedInboxGetsAnActivityOnce(t *testing.T) {
 		m.idle()
 		m.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/"+ada.ID, map[string]string{"password": "a long password"}, nil)
 		m.wantGot("Create Delete Create Delete", servers...)
-		m.NothingRemains(ada, []string{post}, schema.Received(social.RemoteID(zoe.URI), fmt.Sprint(follow["id"])), schema.Name("ada"))
+		m.NothingRemains(ada, []string{post}, schema.Received(social.RemoteID(zoe.URI), fmt.Sprint(follow["id"])))
 	})
 }
 

@@ -96,9 +96,10 @@ func engineKey(k store.Key) string {
 }
 
 // NothingRemains waits until no node has a row that mentions a deleted account or what it
-// created, except the record of the deletion and the spared rows.
+// created, except the record of the deletion, the claim to its name and the spared rows.
 func (c *Cluster) NothingRemains(who *Account, made []string, spared ...store.Key) {
 	c.T.Helper()
+	spared = append(spared, schema.Name(who.Username))
 	c.Eventually("nothing remains", func() error {
 		if found := c.Remains(append(made, who.ID), append(spared, schema.Departed(who.ID))...); len(found) > 0 {
 			return fmt.Errorf("%d rows:\n%s", len(found), strings.Join(found, "\n"))

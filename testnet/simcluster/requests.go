@@ -20,8 +20,9 @@ import (
 
 // Account is a user with a session, as an app keeps it.
 type Account struct {
-	ID      string `json:"id"`
-	Session struct {
+	ID       string `json:"id"`
+	Username string `json:"username"` // at the sign-up
+	Session  struct {
 		Token string `json:"token"`
 	} `json:"session"`
 	Seen string `json:"-"` // Grapevine-Session

@@ -12,8 +12,8 @@ func (s Reports) hasLost() bool {
 
 // AfterLoss returns what the operator has to do once lost partitions have started empty.
 func AfterLoss(settingsAreLost bool) []string {
-	steps := []string{"Sign-up is closed, because anybody could take the usernames of lost accounts, and former " +
-		"usernames. To open it, see `grapevine community set --help`."}
+	steps := []string{"Sign-up is closed, because anybody could take the usernames of lost and deleted " +
+		"accounts. To open it, see `grapevine community set --help`."}
 	if settingsAreLost {
 		steps = append(steps, "The community's settings were lost, so it is members-only and does not federate. "+
 			"Before you open it, make these again: its description and rules, roles of staff, word filters, rules for "+

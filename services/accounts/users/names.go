@@ -17,8 +17,8 @@ import (
 	"grapevine/store"
 )
 
-// Other servers know an account by its address. So once a community has federated, a claim outlives a rename and
-// a deletion, and a former name leads to its account. maxFormerNames limits the names that one account keeps.
+// People go on writing to a name that they know. So a claim outlives a rename and a deletion, and a former name leads
+// to its account. maxFormerNames limits the names that one account keeps.
 const maxFormerNames = 20
 
 // cutName returns a normalized username, and whether it was written with a leading @.
@@ -63,15 +63,15 @@ func (s *Service) winner(ctx context.Context, name string, row crdt.Row) (string
 		if len(row.Births) < 2 {
 			return string(first.Value), nil
 		}
-		if isKept, err := lookup.KeepsClaim(ctx, s.rows, name, first, s.hasFederated(ctx)); err != nil || isKept {
+		if isKept, err := lookup.KeepsClaim(ctx, s.rows, name, first); err != nil || isKept {
 			return string(first.Value), err
 		}
 		row.Births = slices.DeleteFunc(slices.Clone(row.Births), func(b crdt.Birth) bool { return b.Dot == first.Dot })
 	}
 }
 
-// IDs returns the ids of the users who hold the names, "" for a name that nobody
-// holds, in a slice as long as names.
+// IDs returns the ids of the users who have or had the names, in a slice as long as names. It has "" for a name that
+// is free, or that of a deleted account.
 func (s *Service) IDs(ctx context.Context, names []string) ([]string, error) {
 	keys := make([]store.Key, len(names))
 	for i, name := range names {
@@ -91,9 +91,7 @@ func (s *Service) IDs(ctx context.Context, names []string) ([]string, error) {
 			return nil, err
 		}
 	}
-	if s.hasFederated(ctx) {
-		s.clearDeleted(ctx, ids)
-	}
+	s.clearDeleted(ctx, ids)
 	return ids, nil
 }
 
@@ -143,9 +141,9 @@ func (s *Service) checkNamed(ctx context.Context, ref string, u social.User) err
 	return noUser(ref)
 }
 
-// keepsName reports whether a name is a former one of a user, and is not going to be released.
+// keepsName reports whether a name is a former one of a user.
 func (s *Service) keepsName(ctx context.Context, user, name string) (bool, error) {
-	if !validName(name) || !s.hasFederated(ctx) {
+	if !validName(name) {
 		return false, nil
 	}
 	rows, err := s.rows.GetMany(ctx, []store.Key{schema.FormerName(user, name)})
@@ -157,9 +155,6 @@ func (s *Service) keepsName(ctx context.Context, user, name string) (bool, error
 
 // claimAnother claims a name for an account that has one. The receipt is zero if the account had kept it.
 func (s *Service) claimAnother(ctx context.Context, name, user string) (store.Receipt, error) {
-	if !s.hasFederated(ctx) {
-		return s.claim(ctx, name, user, "")
-	}
 	former, err := txn.Result(ctx, user, func(tx context.Context) (bool, error) { return s.isFormerName(tx, user, name) })
 	if err != nil {
 		return store.Receipt{}, err
@@ -172,15 +167,20 @@ func (s *Service) claimAnother(ctx context.Context, name, user string) (store.Re
 	return s.claim(ctx, name, user, "")
 }
 
+// formerNames selects the names that an account has had. Each side of a split keeps the limit by itself.
+func formerNames(user string) store.Range {
+	return schema.Of(schema.FamilyFormerName, user, "", false, 2*maxFormerNames)
+}
+
 // isFormerName reports whether an account has had a name. If not, it fails with Conflict if the account has had too many.
 func (s *Service) isFormerName(ctx context.Context, user, name string) (bool, error) {
-	former, err := s.rows.Scan(ctx, schema.Of(schema.FamilyFormerName, user, "", false, 2*maxFormerNames))
+	former, err := s.rows.Scan(ctx, formerNames(user))
 	if err != nil || slices.Contains(schema.Others(former), name) {
 		return err == nil, err
 	}
 	if len(former) > maxFormerNames { // the current one is among them
 		return false, &social.Error{Kind: social.Conflict, Field: "username", Detail: fmt.Sprintf(
-			"has been changed %d times, and the former names stay reserved because other servers know them; choose one of those", maxFormerNames)}
+			"has been changed %d times, and the former names stay reserved; choose one of those", maxFormerNames)}
 	}
 	return false, nil
 }
@@ -254,7 +254,7 @@ func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutatio
 
 // requireAbandoned fails unless the rows that it reads show that the account of a claim does not have the name.
 func (s *Service) requireAbandoned(ctx context.Context, name string, claim crdt.Birth) error {
-	isKept, err := lookup.KeepsClaim(ctx, s.rows, name, claim, s.hasFederated(ctx))
+	isKept, err := lookup.KeepsClaim(ctx, s.rows, name, claim)
 	if err == nil && isKept {
 		return taken(name)
 	}

@@ -217,13 +217,13 @@ func (s *Service) rename(ctx context.Context, u social.User, patch social.UserPa
 // renaming returns the mutations of a patch with a new username. They record the old one.
 func (s *Service) renaming(ctx context.Context, u social.User, patch social.UserPatch) ([]store.Mutation, error) {
 	name := *patch.Username
-	ms := append(schema.Rename(u.ID, name, edit(u.ID, patch).Fields...), store.Mutation{Key: schema.FormerName(u.ID, u.Name()), Op: store.Put})
-	if !s.hasFederated(ctx) || name == u.Name() {
+	ms := append(schema.Rename(u.ID, name, edit(u.ID, patch).Fields...), schema.KeepName(u.ID, u.Name()))
+	if name == u.Name() {
 		return ms, nil
 	}
 	_, err := s.isFormerName(ctx, u.ID, name)
 	// The new name is kept too, in case a rename on another side of a split overrides this one.
-	return append(ms, store.Mutation{Key: schema.FormerName(u.ID, name), Op: store.Put}), err
+	return append(ms, schema.KeepName(u.ID, name)), err
 }
 
 func patched(u social.User, patch social.UserPatch) social.User {

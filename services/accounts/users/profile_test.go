@@ -107,8 +107,9 @@ func TestARenamedAccountKeepsAllButItsName(t *testing.T) {
 	if got, err := f.Get(t.Context(), "@anna"); err != nil || got != u {
 		t.Errorf("@anna is %+v, %v, want %+v", got, err, u)
 	}
-	_, err = f.Get(t.Context(), "@ann")
-	wantKind(t, "the old name", err, social.NotFound, "")
+	if got, err := f.Get(t.Context(), "@ann"); err != nil || got != u {
+		t.Errorf("the old name leads to %+v, %v, want %+v", got, err, u)
+	}
 	_, err = f.LogIn(t.Context(), "ann", "correct horse", "", "")
 	wantKind(t, "log-in by the old name", err, social.Unauthenticated, "")
 	if again, err := f.LogIn(t.Context(), "anna", "correct horse", "", ""); err != nil || again.User != u {
@@ -116,6 +117,23 @@ func TestARenamedAccountKeepsAllButItsName(t *testing.T) {
 	}
 	if _, err := f.Authenticate(t.Context(), session.Token); err != nil {
 		t.Errorf("a token from before: %v", err)
+	}
+}
+
+func TestAnAccountCannotHoardNamesByRenaming(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	_, ann := f.signUp(t, "ann")
+	for i := range 20 {
+		if _, err := f.rename(t, ann, "ann"+strings.Repeat("e", i+1)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err := f.rename(t, ann, "more")
+	wantKind(t, "a further name", err, social.Conflict, "username")
+	f.signUp(t, "more")
+	if _, err := f.rename(t, ann, "ann"); err != nil {
+		t.Errorf("a return to a former name: %v", err)
 	}
 }
 

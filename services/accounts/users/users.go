@@ -3,7 +3,7 @@
 //
 // Usernames are unique. A name is claimed in the name's slot, through the partition's first healthy
 // owner, so claims are checked serially. Claims made on both sides of a network split remain valid
-// until it heals; then the earlier one wins.
+// until it heals; then the earlier one wins. An account keeps the names that it has had, even once it is deleted.
 //
 // Any node can verify a token without a lookup. Whether its user still exists and has not logged it
 // out is read from the user's partition.

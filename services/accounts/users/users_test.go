@@ -333,7 +333,7 @@ func TestAnAbandonedClaimHasOneSuccessor(t *testing.T) {
 	wantKind(t, "the other", errors.Join(first, second), social.Conflict, "username")
 }
 
-func TestADeletedUsersNameStaysTakenUntilFanOutReleasesIt(t *testing.T) {
+func TestADeletedUsersNameIsTakenEvenBeforeFanOutHasRun(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, who := f.signUp(t, "ann")

@@ -11,10 +11,8 @@ import (
 	"grapevine/store"
 )
 
-// account checks an account's name for conflicts, and cleans up after a deleted account. The
-// clean-up releases the name first, so that it is free soon, and removes the credential last. The
-// credential records the deletion, and while it exists, the claim to the name does not count as
-// abandoned. An interrupted clean-up resumes with the remaining rows.
+// account checks an account's name for conflicts, and cleans up after a deleted account. The clean-up removes the
+// credential last, since that records the deletion until then. An interrupted clean-up resumes with the remaining rows.
 func (d *derivation) account(ctx context.Context, user string, row crdt.Row) error {
 	if !row.Exists() {
 		return nil
@@ -26,7 +24,7 @@ func (d *derivation) account(ctx context.Context, user string, row crdt.Row) err
 	if !schema.IsGone(row) {
 		return d.checkName(ctx, user, credential.Username)
 	}
-	if err := d.releaseName(ctx, user, credential.Username); err != nil {
+	if err := d.releaseUnusedName(ctx, user, credential.Username); err != nil {
 		return err
 	}
 	if err := d.recordTies(ctx, user, row); err != nil {
@@ -39,21 +37,11 @@ func (d *derivation) account(ctx context.Context, user string, row crdt.Row) err
 	return d.add(ctx, store.Mutation{Key: schema.Departed(user), Op: store.Put, Value: contact.Value}, present(schema.Credential(user), false))
 }
 
-// keepsNames reports whether the names of a deleted account stay claimed, because other servers may know them. In
-// doubt they do. Then they count as abandoned if the community has never federated.
-func (d *derivation) keepsNames() bool {
-	federated, err := d.hasFederated(d.reads)
-	return federated || err != nil
-}
-
-// releaseName releases the name of a deleted account. One that was never approved has had no address.
-func (d *derivation) releaseName(ctx context.Context, user, name string) error {
-	if d.keepsNames() {
-		if applicant, err := d.get(schema.NeverPublic(user)); err != nil || !applicant.Exists() {
-			return err
-		}
+// releaseUnusedName releases the name of a deleted account that was never approved or confirmed. Nobody knew it.
+func (d *derivation) releaseUnusedName(ctx context.Context, user, name string) error {
+	if applicant, err := d.get(schema.NeverPublic(user)); err != nil || !applicant.Exists() {
+		return err
 	}
-	// This needs no majority: a claim that this node lacks will count as abandoned.
 	claims, err := d.get(schema.Name(name))
 	if err != nil {
 		return err
@@ -185,10 +173,6 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 	switch e.Key.Family {
 	case schema.FamilyAuthorPost:
 		return nil // purgePosts removed the known ones; a late one triggers another clean-up
-	case schema.FamilyFormerName:
-		if !d.keepsNames() {
-			return d.releaseFormerName(ctx, owner, other)
-		}
 	case schema.FamilyReceived:
 		if err := d.rejectFollow(ctx, e); err != nil {
 			return err

@@ -172,8 +172,6 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.claims(ctx, k, row)
 	case schema.FamilyInDoubt:
 		return d.resume(ctx, k, row)
-	case schema.FamilyFormerName:
-		return d.releaseFormerName(ctx, owner, other)
 	}
 	if p, ok := pairOf(k); ok && p.source == k {
 		return d.add(ctx, p.matchSource(row))

@@ -97,9 +97,7 @@ func (d *derivation) getFromMajority(k store.Key) (crdt.Row, error) {
 
 // isAbandoned reports whether the account of a claim has not got the name, and never will.
 func (d *derivation) isAbandoned(name string, claim crdt.Birth) (bool, error) {
-	federated, err := d.hasFederated(d.reads)
-	federated = federated || err != nil // which keeps more claims
-	if isKept, err := lookup.KeepsClaim(d.reads, d.rows, name, claim, federated); err != nil || isKept {
+	if isKept, err := lookup.KeepsClaim(d.reads, d.rows, name, claim); err != nil || isKept {
 		return false, err
 	}
 	if d.now().Sub(claim.Time.Time()) < lookup.ClaimLife {
@@ -109,7 +107,7 @@ func (d *derivation) isAbandoned(name string, claim crdt.Birth) (bool, error) {
 		return false, errInDoubt
 	}
 	everyone := consistency.Everyone(d.reads)
-	isKept, err := lookup.KeepsClaim(everyone, d.rows, name, claim, federated)
+	isKept, err := lookup.KeepsClaim(everyone, d.rows, name, claim)
 	if err == nil && !isKept && store.RequestOf(everyone).Missed() {
 		err = errInDoubt
 	}
@@ -159,8 +157,7 @@ func (d *derivation) replaceLostName(ctx context.Context, name string, claim, fi
 	return d.endLostClaim(ctx, name, claim)
 }
 
-// endLostClaim removes a lost claim once its account is known to have another name. Otherwise
-// the claim would become valid when the earlier one is released.
+// endLostClaim removes a lost claim once its account is known to have another name.
 func (d *derivation) endLostClaim(ctx context.Context, name string, claim crdt.Birth) error {
 	user := string(claim.Value)
 	row, err := d.getFromMajority(schema.User(user))
@@ -205,47 +202,6 @@ func (d *derivation) substitute(ctx context.Context, lost, user string) (string,
 		}
 	}
 	return "", fmt.Errorf("no replacement for the name %s is available", lost)
-}
-
-// releaseFormerName releases a user's former name by ending the claims older than the rename. The
-// user may have claimed the name again since. A name that other servers may know is kept.
-func (d *derivation) releaseFormerName(ctx context.Context, user, name string) error {
-	if federated, err := d.hasFederated(d.reads); err != nil && !d.overdue {
-		return errPostponed
-	} else if err != nil || federated {
-		return nil
-	}
-	row, err := d.getFromMajority(schema.FormerName(user, name))
-	if err != nil || !row.Exists() {
-		return err
-	}
-	left, _ := row.Last()
-	// The claims are read before the credential, which decides whether they end.
-	claims, err := d.getFromMajority(schema.Name(name))
-	if err != nil {
-		return err
-	}
-	old := slices.DeleteFunc(claimsOf(claims, user), func(c crdt.Birth) bool { return c.Time > left.Time })
-	hasName, err := d.hasName(user, name)
-	if err != nil {
-		return err
-	}
-	if !hasName {
-		if err := d.endClaims(ctx, name, old); err != nil {
-			return err
-		}
-	}
-	return d.add(ctx, store.Mutation{Key: schema.FormerName(user, name), Op: store.Remove, Ends: dots(row.Births)})
-}
-
-// hasName reports whether an account has a name and is not deleted.
-func (d *derivation) hasName(user, name string) (bool, error) {
-	row, err := d.getFromMajority(schema.Credential(user))
-	if err != nil || !row.Exists() || schema.IsGone(row) {
-		return false, err
-	}
-	credential, err := schema.DecodeCredential(row)
-	return credential.Username == name, err
 }
 
 // claimsOf returns a user's claims to a name.

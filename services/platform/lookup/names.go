@@ -14,10 +14,9 @@ import (
 // because a node crashed during a sign-up or a rename.
 const ClaimLife = time.Minute
 
-// KeepsClaim reports whether the account of a claim has the name, or will release it by itself. An account that is
-// being deleted keeps its claim until fan-out has released it. So does a deleted one, if other servers may know it,
-// and one that is missing from a restored slot: a lost disk may return with it.
-func KeepsClaim(ctx context.Context, rows store.Rows, name string, claim crdt.Birth, hasFederated bool) (bool, error) {
+// KeepsClaim reports whether the account of a claim has the name, or has had it. A deleted account keeps its claims.
+// So does one that is missing from a restored slot: a lost disk may return with it.
+func KeepsClaim(ctx context.Context, rows store.Rows, name string, claim crdt.Birth) (bool, error) {
 	id := string(claim.Value)
 	found, err := rows.GetMany(ctx, []store.Key{
 		schema.User(id), schema.Credential(id), schema.FormerName(id, name), schema.Departed(id),
@@ -29,9 +28,9 @@ func KeepsClaim(ctx context.Context, rows store.Rows, name string, claim crdt.Bi
 	user, credential, former, departed, restored := found[0], found[1], found[2], found[3], found[4]
 	mayReturn := !user.Exists() && !departed.Exists() && restored.Time() > claim.Time
 	switch {
-	case mayReturn, departed.Exists() && hasFederated:
+	case mayReturn, departed.Exists(), former.Exists():
 		return true, nil
-	case !user.Exists(), former.Exists():
+	case !user.Exists():
 		return credential.Exists(), nil
 	}
 	u, err := schema.DecodeUser(id, user)

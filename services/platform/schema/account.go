@@ -245,6 +245,11 @@ func Rename(user, name string, further ...store.FieldValue) []store.Mutation {
 	}
 }
 
+// KeepName returns the mutation that keeps a name for a user who gets another.
+func KeepName(user, name string) store.Mutation {
+	return store.Mutation{Key: FormerName(user, name), Op: store.Put}
+}
+
 // EncodeNotice returns the value of a notice row. The id is in the key.
 func EncodeNotice(n social.Notice) []byte {
 	return encode(noticeRecord{Version: noticeVersion, Kind: n.Kind, At: n.At.UnixMilli(), Old: n.OldUsername, New: n.NewUsername})

@@ -98,13 +98,14 @@ var (
 	FamilyDeparted = family(Kind{Number: 13, Name: "deleted account", Key: Parts{userID("user")},
 		Origin: from(FamilyCredential), Lifetime: never, Handler: everyOwner, Sync: removals})
 	FamilyName = family(Kind{Number: 3, Name: "name claim", Key: Parts{label("name")},
-		Origin: source, Lifetime: withAccount, Handler: everyOwner, Cached: true, Stream: store.Published,
+		Origin: source, Lifetime: never, Handler: everyOwner, Cached: true, Stream: store.Published,
 		Export: notExported(redundant), Restore: notRestored(firstStep), Feed: notFed(redundant), Access: Neutral})
 	FieldClaimKey = field(Field{Number: 1, Name: "sign-up key"}, FamilyName) // the ClaimKey of the sign-up's Idempotency-Key
 
+	// These outlive their account, so that it still has its names if it is restored.
 	FamilyFormerName = family(Kind{Number: 12, Name: "former names", Key: Parts{userID("user"), label("name")},
-		Origin: source, Lifetime: withAccount, Handler: leader,
-		Export: notExported(temporary), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(temporary), Access: Neutral})
+		Origin: source, Lifetime: never, Handler: nobody, Access: Neutral,
+		Export: notExported(ofCommunity), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(noType)})
 	FamilyNotice = family(Kind{Number: 11, Name: "notices", Key: Parts{userID("user"), label("notice")},
 		Origin: from(FamilyName), Lifetime: withAccount, Handler: leader,
 		Export: notExported(ofOthers), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}})

@@ -87,7 +87,7 @@ func Revoked(user, token string) store.Key { return pair(FamilyRevoked, user, to
 // Notice is the key of a message from the system to a user.
 func Notice(user, notice string) store.Key { return pair(FamilyNotice, user, notice) }
 
-// FormerName is the key of a name that a user had and whose claim is to be released.
+// FormerName is the key of a name that a user has had. It keeps the claim from counting as abandoned.
 func FormerName(user, name string) store.Key { return pair(FamilyFormerName, user, name) }
 
 // Departed is the key that marks an account and all its data as deleted. The row holds only the id, and

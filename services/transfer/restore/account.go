@@ -161,6 +161,11 @@ func (s *Service) begin(ctx context.Context, in social.AccountRestore, rows []pl
 	case err != nil:
 		return 0, err
 	}
+	if name != saved.Name() {
+		if err := s.write(ctx, schema.KeepName(in.Account, saved.Name())); err != nil {
+			return 0, fmt.Errorf("keep the former name of %s: %w", in.Account, err)
+		}
+	}
 	if err := s.markRestored(ctx, in, rows[0].Entry); err != nil {
 		return 0, err
 	}

@@ -226,12 +226,11 @@ func TestADamagedAccountGetsBackWhatIsMissingAndKeepsWhatIsNew(t *testing.T) {
 
 func TestAnAccountIsRestoredOnlyWithAFreeNameAndWhileAllNodesAreUp(t *testing.T) {
 	simulate(t, func(w *world) {
-		ada := w.signUp("ada")
+		ada, bob := w.signUp("ada"), w.signUp("bob")
 		w.post(ada, client.NewPost{Text: "the first"})
 		backup := w.backUp()
 		w.do(ada.DeleteUser(w.ctx, client.Me, password))
 		w.settle()
-		namesake := w.signUp("ada")
 		refusal := func(r client.AccountChoice, want string) {
 			t.Helper()
 			if _, err := w.operator(1).RestoreAccount(w.ctx, backup, r); err == nil || !strings.Contains(err.Error(), want) {
@@ -239,7 +238,7 @@ func TestAnAccountIsRestoredOnlyWithAFreeNameAndWhileAllNodesAreUp(t *testing.T)
 			}
 		}
 		refusal(client.AccountChoice{Account: "nobody"}, `has no member "nobody"`)
-		refusal(client.AccountChoice{Account: "ada"}, "@ada now belongs to another account")
+		refusal(client.AccountChoice{Account: "ada", Username: "bob"}, "@bob now belongs to another account")
 		refusal(client.AccountChoice{Account: "ada", Username: "a b"}, "must be 1 to")
 		w.Crash(5)
 		w.settle()
@@ -259,8 +258,22 @@ func TestAnAccountIsRestoredOnlyWithAFreeNameAndWhileAllNodesAreUp(t *testing.T)
 		}
 		operators.Wait()
 		w.settle()
-		w.equal(ada.id+" "+namesake.id, w.logIn("ada_1").id, w.logIn("ada").id)
-		w.equal("[the first] []", texts(namesake.UserPosts(w.ctx, "@ada_1", page)), texts(namesake.UserPosts(w.ctx, "@ada", page)))
+		w.equal(ada.id+" "+ada.id, w.logIn("ada_1").id, must(bob.Account(w.ctx, "@ada")).ID)
+		w.equal("[the first]", texts(bob.UserPosts(w.ctx, "@ada_1", page)))
+	})
+}
+
+func TestARestoredAccountKeepsTheNamesThatItGotAfterTheBackup(t *testing.T) {
+	simulate(t, func(w *world) {
+		ada, bob := w.signUp("ada"), w.signUp("bob")
+		backup := w.backUp()
+		must(ada.UpdateUser(w.ctx, client.Me, client.UserPatch{Username: new("lovelace")}))
+		w.do(ada.DeleteUser(w.ctx, client.Me))
+		w.settle()
+		w.equal("ada", w.restore(backup, "ada").Username)
+		time.Sleep(2 * time.Minute) // longer than an abandoned claim lasts
+		_, err := bob.UpdateUser(w.ctx, client.Me, client.UserPatch{Username: new("lovelace")})
+		w.equal("409 "+ada.id, client.StatusOf(err), must(bob.Account(w.ctx, "@lovelace")).ID)
 	})
 }
 

@@ -148,7 +148,7 @@ func (l Loss) Reconcile(ctx context.Context, e, saved store.Entry) ([]store.Muta
 		return []store.Mutation{{Key: schema.Restored(saved.Key.Slot), Op: store.Put}}, nil
 	case e.Key.Family == schema.FamilyName:
 		if nameOf(saved) != e.Key && first.Time.Time().After(l.Taken.Add(-renameTime)) {
-			return schema.Rename(saved.Key.Sort, e.Key.Sort), nil
+			return l.addName(ctx, saved, e.Key.Sort, first)
 		}
 		return nil, nil
 	case saved.Row.Exists():
@@ -165,6 +165,22 @@ func (l Loss) Reconcile(ctx context.Context, e, saved store.Entry) ([]store.Muta
 	return nil, nil
 }
 
+// addName gives an account a name that it has claimed since the backup. Of several, it bears the last and keeps all.
+func (l Loss) addName(
+	ctx context.Context, account store.Entry, name string, claim crdt.Birth,
+) ([]store.Mutation, error) {
+	user, present := account.Key.Sort, nameOf(account)
+	known, err := l.read(ctx, []store.Key{present})
+	if err != nil {
+		return nil, err
+	}
+	ms := []store.Mutation{schema.KeepName(user, name)}
+	if other, _ := known[present].First(); string(other.Value) == user && other.Time > claim.Time {
+		return ms, nil
+	}
+	return slices.Concat(schema.Rename(user, name), ms, []store.Mutation{schema.KeepName(user, present.Sort)}), nil
+}
+
 func nameOf(account store.Entry) store.Key {
 	u, _ := schema.DecodeUser(account.Key.Sort, account.Row) // a malformed one has no name
 	return schema.Name(u.Name())
@@ -172,8 +188,8 @@ func nameOf(account store.Entry) store.Key {
 
 // Settle takes reconciled accounts. It returns the names and the deletions of those that were deleted after the backup.
 //
-// For another account whose name was released, the newer name is lost too. So it claims the older again. If that has
-// been taken, fan-out renames the account, as after a split.
+// An account whose name an earlier release has freed claims it again. If it has been taken, fan-out renames the
+// account, as after a split.
 func (l Loss) Settle(ctx context.Context, accounts []store.Entry) (deleted []string, ms []store.Mutation, _ error) {
 	accounts = slices.DeleteFunc(accounts, func(e store.Entry) bool { return social.IsRemote(e.Key.Sort) })
 	var keys []store.Key
