@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"strings"
 
 	"grapevine/services/content/publishing"
 	"grapevine/services/integrations/jobs"
@@ -35,6 +36,7 @@ func (n *Node) buildIntegrations(c communityParts) (i integrationParts, err erro
 		Media: c.media, Notifications: c.inbox, Jobs: n.jobs, Now: n.deps.Now,
 		Limit: publishing.NewLimit(n.cfg.PostsPerMinute), Federation: c.federation, Dir: n.deps.Uploads,
 		Pace: n.store.Pace, Secrets: n.secrets,
+		Hosts: func() []string { return n.hosts(c.foreign.Known().HandleDomain) },
 	}
 	i.scheduler = n.startOwnJobs(c, i.archives)
 	i.publishing = &publishing.Service{
@@ -99,4 +101,15 @@ func (n *Node) startDelivery(c communityParts, hooks *webhooks.Service) {
 		c.previews.Kind(),
 	)...)
 	n.parts.add("outbound delivery", n.onceServing(dispatcher.Run))
+}
+
+// hosts returns the hosts of members' addresses, or "" for one that is not set. A community without a public URL is
+// told from others by the ID of its cluster, in a domain that is reserved for names that lead nowhere.
+func (n *Node) hosts(handleDomain string) []string {
+	_, public, _ := strings.Cut(strings.TrimSuffix(n.cfg.PublicURL, "/"), "://")
+	hosts := []string{public, handleDomain}
+	if r := n.store.Ring(); r != nil {
+		hosts = append(hosts, strings.ToLower(r.Cluster().ID)+".invalid")
+	}
+	return hosts
 }

@@ -38,5 +38,10 @@ func (s *Service) CheckArchived(ctx context.Context, who social.Identity, n soci
 	case mentionsAreRecipients(n) && !maps.Equal(n.Names, had):
 		return n, social.InvalidField("text", "the names of its recipients belong to other accounts here; schedule it again")
 	}
+	for name, id := range n.Names {
+		if had[name] != id {
+			n.Names[name] = "" // a namesake is not mentioned
+		}
+	}
 	return n, nil
 }

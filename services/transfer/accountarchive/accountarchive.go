@@ -122,6 +122,9 @@ type Service struct {
 	Limit *ratelimit.Limiter
 	// Federation finds accounts of other servers.
 	Federation Federation
+	// Hosts returns the hosts that stand for this community in an address, even if it does not federate. CSV files are
+	// written with the first. Nil means none.
+	Hosts func() []string
 	// Dir holds Mastodon's archives while they are imported; "" means the system's temporary directory.
 	Dir string
 	// Pace is that of store.Pacer, for imports. Nil means no pauses.
@@ -192,7 +195,7 @@ type person struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
 	URI      string `json:"uri,omitempty"` // of an account of another server, whose Username is its address
-	address  string // on another network, if the file has nothing else
+	address  string // as a CSV file has it, or as it follows from an export's domain
 }
 
 func (p person) name() string { return cmp.Or(p.address, p.Username, p.ID) }

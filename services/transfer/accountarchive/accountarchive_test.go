@@ -57,7 +57,7 @@ func newWorld(t *testing.T) *world {
 	w.jobs = jobs.New(jobs.Config{Rows: w.rows, Now: now})
 	w.Service = &accountarchive.Service{
 		Rows: w.rows, Users: w.users, Posts: w.posts, Graph: w.graph, Lists: w.lists, Filters: &filters.Service{Rows: w.rows, Now: now}, Media: w.media,
-		Notifications: w.inbox(), Jobs: w.jobs, Now: now,
+		Notifications: w.inbox(), Jobs: w.jobs, Now: now, Hosts: func() []string { return []string{"example.social"} },
 	}
 	return w
 }
@@ -196,11 +196,11 @@ func TestArchiveIsImportedIntoAnotherCluster(t *testing.T) {
 	}
 
 	w.at = old.at.Add(time.Hour)
-	me, other := w.signUp("mia"), w.signUp("bob")
+	me, _ := w.signUp("mia"), w.signUp("bob")
 	file := old.export(ann)
 	done := w.importFile(me, file)
-	if !done.Complete || !done.Profile || done.Posts != 4 || done.Edits != 2 || done.Following != 1 ||
-		skipped(done, "following", social.SkipNoSuchUser) != 1 {
+	if !done.Complete || !done.Profile || done.Posts != 4 || done.Edits != 2 || done.Following != 0 ||
+		skipped(done, "following", social.SkipNoSuchUser) != 2 {
 		t.Errorf("done %+v", done)
 	}
 	u, err := w.users.Get(t.Context(), me.User)
@@ -208,7 +208,7 @@ func TestArchiveIsImportedIntoAnotherCluster(t *testing.T) {
 		t.Errorf("profile %+v, %v", u, err)
 	}
 	following, err := w.graph.Following(t.Context(), social.Identity{}, me.User, social.PageRequest{})
-	if err != nil || len(following.Items) != 1 || following.Items[0].ID != other.User {
+	if err != nil || len(following.Items) != 0 {
 		t.Errorf("following %+v, %v", following.Items, err)
 	}
 	theirs := old.shown(ann, ann)

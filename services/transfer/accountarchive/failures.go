@@ -30,6 +30,9 @@ func (im *importer) noteFailure(reason, detail string, line int) {
 		if detail == im.table.value(im.table.Rows[row]) {
 			detail = ""
 		}
+		if reason == social.SkipNoSuchUser && !im.federates {
+			detail = "it is not a member here, and this community does not federate"
+		}
 		im.failures = append(im.failures, failure{row, cmp.Or(detail, failureReasons[reason], reason)})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -25,8 +26,8 @@ import (
 // from the file or else from kind.
 //
 // From an export it imports the display name, bio, images and fields; posts with their files, as
-// the account's own; marks on posts that exist here; relations to accounts with the same id here
-// or, failing that, the same address or name; and lists. Friends get a friend request as usual, and
+// the account's own; marks on posts that exist here; relations to accounts with the same id
+// or the same address; and lists. Friends get a friend request as usual, and
 // followed accounts of other servers, which are found by their addresses, a follow request.
 //
 // It fails with Invalid if the file is not an export. A line that cannot be imported is skipped and
@@ -50,7 +51,7 @@ func (s *Service) ImportWith(ctx context.Context, r io.Reader, who social.Identi
 	im := &importer{Service: s, who: who, progress: progress, skips: map[[2]string]int{}, files: map[string]social.Media{}}
 	defer func() { _ = im.endFile(errCutOff) }() // in case the import failed or the file is truncated
 	im.done.Skipped, im.stepBegan = []social.Skip{}, time.Now()
-	im.relations = im.newRelations()
+	im.relations, im.federates = im.newRelations(), s.domain(ctx) != ""
 	err = im.read(ctx, bufio.NewReader(r), kind)
 	if err == nil {
 		err = im.flush(ctx)
@@ -107,8 +108,8 @@ func isExport(file *bufio.Reader) bool {
 var errNoFile = social.InvalidField("body",
 	`must be an export, whose first line is {"type":%q,"version":%d,…}; Mastodon's archive, as zip or tar.gz; or a CSV file with addresses like ada@example.org, URLs or domains`, typeHeader, version)
 
-// maxDetail is the maximum size in bytes of the reported names of unknown accounts.
-const maxDetail = 4 << 10
+// maxDetail is the maximum size in bytes of the reported names of unknown accounts. andMore ends a longer list.
+const maxDetail, andMore = 4 << 10, ", …"
 
 // importer is the state of an import. It collects items of one kind and imports them in batches.
 type importer struct {
@@ -126,6 +127,7 @@ type importer struct {
 	lookups   int       // of accounts and posts on other servers
 	table     *table    // nil unless the file is CSV
 	failures  []failure // of table
+	federates bool      // the community does
 
 	hadNoMutedWords bool   // before the import added some
 	pause           string // of the automatic deletion; "" until the first post
@@ -214,8 +216,13 @@ func (im *importer) skip(kind, reason, detail string, line int) {
 		im.done.Skipped = append(im.done.Skipped, social.Skip{Type: kind, Reason: reason, Line: line, Detail: detail})
 	}
 	s := &im.done.Skipped[i]
-	if s.Count++; known && reason == social.SkipNoSuchUser && len(s.Detail) < maxDetail {
+	if s.Count++; !known || reason != social.SkipNoSuchUser || strings.HasSuffix(s.Detail, andMore) {
+		return
+	}
+	if len(s.Detail) < maxDetail {
 		s.Detail += ", " + detail
+	} else {
+		s.Detail += andMore
 	}
 }
 

@@ -40,7 +40,7 @@ func (s *Service) uris(ctx context.Context, ids []string) (map[string]string, er
 // server, or an import would fetch every post that the account has ever liked, and notify its author again.
 func (im *importer) onPost(ctx context.Context, id, uri string, act func(id string) error) error {
 	err := act(id)
-	if social.KindOf(err) != social.NotFound || uri == "" || im.domain(ctx) == "" {
+	if social.KindOf(err) != social.NotFound || uri == "" || !im.federates {
 		return err
 	}
 	if stored := im.Federation.Posts(ctx, []string{uri}, 0)[uri]; stored != "" {

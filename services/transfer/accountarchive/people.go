@@ -1,9 +1,9 @@
 package accountarchive
 
 import (
-	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -186,18 +186,19 @@ func (im *importer) add(ctx context.Context, list, user string) (reason string, 
 	return skipReason(im.Lists.Add(ctx, im.who, id, user), social.SkipNoSuchUser)
 }
 
-// localIDs returns the ids of people in this cluster, "" for an unknown one.
+// localIDs returns the ids of people in this cluster, "" for an unknown one. A member who only has the same username
+// as somebody in another community is a stranger.
 func (im *importer) localIDs(ctx context.Context, people []person) ([]string, error) {
 	if len(people) == 0 {
 		return nil, nil
 	}
-	ids, names, own := make([]string, len(people)), make([]string, len(people)), im.domain(ctx)
+	ids, names, own := make([]string, len(people)), make([]string, len(people)), im.hosts(ctx)
 	for i, p := range people {
 		if _, isID := social.SlotOf(p.ID); isID && !social.IsRemote(p.ID) {
 			ids[i] = p.ID
+		} else {
+			names[i] = social.FoldName(p.memberName(own))
 		}
-		member, _ := text.LocalName(p.Username, own) // another community's export has our members' addresses
-		names[i] = social.FoldName(cmp.Or(member, p.Username))
 	}
 	users, err := im.Users.GetMany(ctx, ids)
 	if err != nil {
@@ -218,4 +219,14 @@ func (im *importer) localIDs(ctx context.Context, people []person) ([]string, er
 	}
 	im.findRemote(ctx, people, ids)
 	return ids, nil
+}
+
+// memberName returns the username of a person whom a file names as a member of the community at some hosts, or "".
+// A name with neither a host nor an id is one that somebody has typed, and so means a member.
+func (p person) memberName(hosts []string) string {
+	if typed := strings.TrimPrefix(p.name(), "@"); p.ID == "" && !strings.Contains(typed, "@") {
+		return typed
+	}
+	name, _ := text.LocalName(p.name(), hosts...)
+	return name
 }

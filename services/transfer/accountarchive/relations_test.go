@@ -23,19 +23,16 @@ func (w *world) addRelations(ann, bob, cyd, dan social.Identity) (list string) {
 
 func TestLikesRelationsAndListsAreImportedOnce(t *testing.T) {
 	t.Parallel()
-	old, w := newWorld(t), newWorld(t)
-	ann, bob, cyd, dan := old.signUp("ann"), old.signUp("bob"), old.signUp("cyd"), old.signUp("dan")
-	old.addRelations(ann, bob, cyd, dan)
-	own, bobs := old.post(ann, social.NewPost{Text: "own"}), old.post(bob, social.NewPost{Text: "bob's"})
-	old.must(old.posts.Like(t.Context(), ann, own.ID))
-	old.must(old.posts.Like(t.Context(), ann, bobs.ID))
-	file := old.export(ann)
+	w := newWorld(t)
+	ann, bob, cyd, dan := w.signUp("ann"), w.signUp("bob"), w.signUp("cyd"), w.signUp("dan")
+	w.addRelations(ann, bob, cyd, dan)
+	own, bobs := w.post(ann, social.NewPost{Text: "own"}), w.post(bob, social.NewPost{Text: "bob's"})
+	w.must(w.posts.Like(t.Context(), ann, own.ID))
+	w.must(w.posts.Like(t.Context(), ann, bobs.ID))
+	file := w.export(ann)
+	w.must(w.posts.Delete(t.Context(), bob, bobs.ID))
 
-	w.at = old.at
-	me, others := w.signUp("mia"), map[string]social.Identity{}
-	for _, name := range []string{"bob", "cyd", "dan"} {
-		others[name] = w.signUp(name)
-	}
+	me, others := w.signUp("mia"), map[string]social.Identity{"bob": bob, "cyd": cyd, "dan": dan}
 	for range 2 {
 		done := w.importFile(me, file)
 		if done.Likes != 1 || skipped(done, "like", social.SkipNoSuchPost) != 1 || done.Friends != 1 ||

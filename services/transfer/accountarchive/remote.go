@@ -49,6 +49,15 @@ func (s *Service) domain(ctx context.Context) string {
 	return strings.TrimPrefix(s.Federation.Base(), "https://")
 }
 
+// hosts returns the hosts of members' addresses, the preferred one first.
+func (s *Service) hosts(ctx context.Context) []string {
+	hosts := []string{s.domain(ctx)}
+	if s.Hosts != nil {
+		hosts = append(hosts, s.Hosts()...)
+	}
+	return slices.DeleteFunc(hosts, func(host string) bool { return host == "" })
+}
+
 // withAddress gives a member of the community that an export comes from their address there.
 func (im *importer) withAddress(p person) person {
 	if im.origin != "" && !strings.Contains(p.Username, "@") {
@@ -57,19 +66,16 @@ func (im *importer) withAddress(p person) person {
 	return p
 }
 
-// findRemote replaces the ids of people with an address on another server, if the community federates.
-// A member with the same name is somebody else then. The id is "" if that server has no such account, or
-// does not answer.
+// findRemote fills in the missing ids of people with an address on another server, if the community federates.
+// An id stays "" if that server has no such account, or does not answer.
 func (im *importer) findRemote(ctx context.Context, people []person, ids []string) {
-	own, addresses := im.domain(ctx), map[int]string{}
-	if own == "" {
+	if !im.federates {
 		return
 	}
+	own, addresses := im.hosts(ctx), map[int]string{}
 	for i, p := range people {
 		address, ok := text.SpelledAddress(p.name())
-		_, isMember := text.LocalName(address, own)
-		isFoundByID := ids[i] != "" && ids[i] == p.ID && !social.IsRemote(p.ID)
-		if ok && !isMember && !isFoundByID {
+		if _, isMember := text.LocalName(address, own...); ok && !isMember && ids[i] == "" {
 			addresses[i] = address
 		}
 	}

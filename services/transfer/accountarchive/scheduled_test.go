@@ -72,7 +72,11 @@ func TestAnImportedScheduledPostDoesNotGoToANamesake(t *testing.T) {
 	old.schedule(ann, social.NewPost{Text: "psst @bob", Visibility: social.Direct}, time.Hour)
 	old.schedule(ann, social.NewPost{Text: "psst", Visibility: social.Followers, To: []string{"@bob"}}, time.Hour)
 	old.wantScheduled(old.signUp("mia"), old.export(ann), 3, social.SkipInvalid, 0)
-	w.wantScheduled(w.signUp("mia"), old.export(ann), 1, social.SkipInvalid, 2)
+	mia := w.signUp("mia")
+	w.wantScheduled(mia, old.export(ann), 1, social.SkipInvalid, 2)
+	if mentioned := w.mentionedBy(mia, w.scheduled(mia)[0]); len(mentioned) > 0 {
+		t.Errorf("the public post mentions %v", mentioned)
+	}
 }
 
 func TestAResetDisablesExportedPostsButNotLaterImports(t *testing.T) {

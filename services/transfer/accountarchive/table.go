@@ -18,8 +18,8 @@ import (
 var kindOf = map[string]string{"following": typeFollowing, "blocks": typeBlock, "mutes": typeMute, "lists": typeMember, "bookmarks": typeBookmark, "domains": typeDomain}
 
 var (
-	fullAddress = regexp.MustCompile(`^@?([0-9A-Za-z_.-]+)@[^\s@,;]+$`)
-	anyAddress  = regexp.MustCompile(`^@?([0-9A-Za-z_.-]+)(@[^\s@,;]+)?$`)
+	fullAddress = regexp.MustCompile(`^@?[0-9A-Za-z_.-]+@[^\s@,;]+$`)
+	anyAddress  = regexp.MustCompile(`^@?[0-9A-Za-z_.-]+(@[^\s@,;]+)?$`)
 )
 
 // table is a CSV file: a list of accounts, bookmarks or domains.
@@ -224,7 +224,7 @@ func (t *table) titleAt(row []string) int {
 	return -1
 }
 
-// importTable imports a CSV file. Unless the community federates, accounts are matched by name only.
+// importTable imports a CSV file.
 func (im *importer) importTable(ctx context.Context, t *table) error {
 	im.table, im.done.Titles = t, t.Titles
 	for i, row := range t.Rows {
@@ -265,8 +265,7 @@ func (im *importer) importRow(ctx context.Context, t *table, row []string) error
 }
 
 func (im *importer) importAccount(ctx context.Context, t *table, row []string) error {
-	address := t.address.FindStringSubmatch(t.value(row))
-	l := personLine{person: person{Username: address[1], address: address[0]}}
+	l := personLine{person: person{address: t.value(row)}}
 	if err := im.readCells(t, row, &l); err != nil {
 		im.skip(t.kind, social.SkipInvalid, err.Error(), im.line)
 		return nil

@@ -15,7 +15,7 @@ func (s *Service) ExportTable(ctx context.Context, who social.Identity, ref, kin
 	if err := s.Check(ctx, who, ref, kind); err != nil {
 		return nil, err
 	}
-	t := &tableWriter{Service: s, who: who, host: s.domain(ctx)}
+	t := &tableWriter{Service: s, who: who, hosts: s.hosts(ctx), federates: s.domain(ctx) != ""}
 	var err error
 	switch kindOf[kind] {
 	case typeFollowing:
@@ -51,18 +51,20 @@ func followCells(r social.Relation) []string {
 // tableWriter gathers the rows of a CSV file.
 type tableWriter struct {
 	*Service
-	who  social.Identity
-	host string // the community's; "" unless it federates
-	rows [][]string
+	who       social.Identity
+	hosts     []string // the community's
+	federates bool
+	rows      [][]string
 }
 
 func (t *tableWriter) add(cells ...string) { t.rows = append(t.rows, cells) }
 
+// address returns a member's name with a host, without which another community would take it for one of its own.
 func (t *tableWriter) address(u social.User) string {
-	if u.Origin != nil || t.host == "" {
+	if u.Origin != nil || len(t.hosts) == 0 {
 		return u.Username
 	}
-	return u.Username + "@" + t.host
+	return u.Username + "@" + t.hosts[0]
 }
 
 type userList func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)
@@ -108,7 +110,7 @@ func (t *tableWriter) bookmarks(ctx context.Context) error {
 		for _, p := range page {
 			if p.Origin != nil {
 				t.add(p.Origin.URI)
-			} else if t.host != "" && !p.LocalOnly {
+			} else if t.federates && !p.LocalOnly {
 				t.add(t.Federation.PostURI(p.ID))
 			}
 		}
