@@ -94,7 +94,7 @@ type NewPost struct {
 	// These replace the embedded fields, to tell an omitted member from false or empty.
 	Sensitive *bool      `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it. If omitted, your default applies. A post with media and a content warning is always sensitive."`
 	Language  *string    `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR, or empty for none. If omitted, your default applies."`
-	LocalOnly *bool      `json:"local_only,omitempty" doc:"Keeps the post from other servers. If omitted, your default applies. Replies to such a post, and quotes of it, are always local-only."`
+	LocalOnly *bool      `json:"local_only,omitempty" doc:"Keeps the post from other servers and from visitors. If omitted, your default applies. Replies to such a post, and quotes of it, are always local-only."`
 	PublishAt *time.Time `json:"publish_at,omitempty" doc:"When to publish the post, up to a year ahead. Defaults to now."`
 }
 

@@ -43,7 +43,7 @@ func (a *api) userRoutes() {
 	}, a.getUser)
 	register(a, account.scoped("write:accounts"), huma.Operation{
 		OperationID: "update-user", Method: http.MethodPatch, Path: "/v1/users/{user}", Tags: tags,
-		Summary:     "Update your account",
+		Summary: "Update your account",
 		Description: "Fields are updated independently: when nodes change several at once, the latest change to each " +
 			"field wins. Your old username stays yours, and leads to your account; you can have 20 of those. " +
 			"If a network split heals and an earlier claim to your new username turns up, your account gets another " +

@@ -76,7 +76,7 @@ func TestImportsAskOtherServersAndNeverSpeakForThem(t *testing.T) {
 		if want := `"users":0,"follows":1,"posts":2,"likes":0,"unchanged":1,"refused":7`; !strings.Contains(result, want) {
 			t.Errorf("the bulk import reports\n%swant %s", result, want)
 		}
-		w.answers(nil, "/v1/users/@eve/posts", "items.local_only", "true", "true")
+		w.answers(ada, "/v1/users/@eve/posts", "items.local_only", "true", "true")
 		w.sent("Follow", other.URI)
 		w.answers(ada, "/v1/users/me/following", "items.username", remote.Address)
 

@@ -180,7 +180,7 @@ func (r Reader) shownTo(ctx context.Context, viewer social.Identity, id string) 
 	p, err := r.posts.Inspect(ctx, id)
 	switch {
 	case err != nil:
-	case p.LocalOnly || social.IsRemote(p.Author):
+	case social.IsRemote(p.Author):
 		err = errMissing
 	default:
 		_, err = r.posts.Get(ctx, viewer, id)
@@ -260,15 +260,14 @@ func collection(id string, total int, page string, read func(social.PageRequest)
 	return public(d, err)
 }
 
-// servable returns those of the posts that a visitor sees which may leave the community, and whose authors do
-// not block the viewer.
+// servable returns those of the posts that a visitor sees whose authors do not block the viewer.
 func (r Reader) servable(ctx context.Context, viewer social.Identity, page []*social.Post) ([]*social.Post, error) {
 	authors := make([]string, len(page))
 	for i, p := range page {
 		authors[i] = p.Author
 	}
 	blocked, err := r.graph.Blocked(ctx, viewer.User, authors)
-	return slices.DeleteFunc(slices.Clone(page), func(p *social.Post) bool { return err != nil || p.LocalOnly || blocked[p.Author] }), err
+	return slices.DeleteFunc(slices.Clone(page), func(p *social.Post) bool { return err != nil || blocked[p.Author] }), err
 }
 
 // items returns the documents of some posts.
@@ -317,7 +316,7 @@ func (r Reader) Collection(ctx context.Context, user, name, page string) (Docume
 			return Document{}, err
 		}
 		return collection(id, totals.Open, page, func(pageReq social.PageRequest) ([]any, string, error) {
-			found, err := r.posts.ByAuthor(ctx, visitor, u.ID, social.PostFilter{Federated: true}, pageReq)
+			found, err := r.posts.ByAuthor(ctx, visitor, u.ID, social.PostFilter{}, pageReq)
 			if err == nil {
 				found.Items, err = r.servable(ctx, viewer, found.Items)
 			}

@@ -41,7 +41,7 @@ type BulkPost struct {
 	Visibility Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to public, or to the author's default or the parent's visibility if that is narrower."`
 	ReplyTo    string     `json:"reply_to,omitempty" doc:"The ID of the parent post, in the source system or here."`
 	CreatedAt  *time.Time `json:"created_at,omitempty" doc:"Defaults to the time of the import."`
-	LocalOnly  bool       `json:"local_only,omitempty" doc:"Keeps the post from other servers. A reply to such a post is always local-only."`
+	LocalOnly  bool       `json:"local_only,omitempty" doc:"Keeps the post from other servers and from visitors. A reply to such a post is always local-only."`
 
 	Data Data `json:"data,omitempty"`
 }

@@ -63,7 +63,7 @@ type Post struct {
 	Data Data `json:"data,omitempty"`
 
 	Origin    *Origin `json:"origin,omitempty" doc:"Set for a post of another server, but not for its reposts."`
-	LocalOnly bool    `json:"local_only,omitempty" doc:"Whether the post is kept from other servers."`
+	LocalOnly bool    `json:"local_only,omitempty" doc:"Whether only members can read the post. It is kept from other servers and from visitors."`
 	// QuoteApproval is the URI with which another server has approved Quote, if any.
 	QuoteApproval string `json:"-"`
 	// Group is the URI of the group on another server in which the post, or its thread, was posted. It is not verified.
@@ -132,7 +132,7 @@ type NewPost struct {
 	QuotePolicy QuotePolicy `json:"quote_policy,omitempty" enum:"public,followers,nobody" doc:"Who may quote the post, besides you. If omitted, your default applies. Others can never quote a followers-only or direct post."`
 	ReplyPolicy ReplyPolicy `json:"reply_policy,omitempty" enum:"anyone,followers,mentioned" doc:"Who may reply. You and the accounts that you mention always can. If omitted, your default applies."`
 
-	LocalOnly bool `json:"local_only,omitempty" doc:"Keeps the post from other servers. Replies to such a post, and quotes of it, are always local-only."`
+	LocalOnly bool `json:"local_only,omitempty" doc:"Keeps the post from other servers and from visitors. Replies to such a post, and quotes of it, are always local-only."`
 
 	Data Data `json:"data,omitempty"`
 
@@ -177,7 +177,7 @@ type PostingDefaults struct {
 
 	QuotePolicy QuotePolicy `json:"quote_policy,omitempty" enum:"followers,nobody" doc:"Who may quote your posts. Absent means everyone."`
 	ReplyPolicy ReplyPolicy `json:"reply_policy,omitempty" enum:"followers,mentioned" doc:"Who may reply to your posts. Absent means everyone."`
-	LocalOnly   bool        `json:"local_only,omitempty" doc:"Keeps your posts from other servers, except direct posts and replies to their accounts."`
+	LocalOnly   bool        `json:"local_only,omitempty" doc:"Keeps your posts from other servers and from visitors, except direct posts and replies to their accounts."`
 }
 
 // PostingDefaultsPatch changes the PostingDefaults that are not nil.
@@ -321,8 +321,6 @@ type PostFilter struct {
 	SelfReplies, NoDirect bool
 	// Local selects the posts of members, and Remote those of other servers.
 	Local, Remote bool
-	// Federated leaves out local-only posts.
-	Federated bool
 	// Concise leaves out what Mastodon leaves out of the same timeline. services/DESIGN.md has the rules.
 	Concise bool
 }
@@ -370,3 +368,6 @@ func (p *Post) UpdatedAt() (at time.Time) {
 func (p *Post) NextUpdate(now time.Time) time.Time {
 	return time.UnixMilli(max(now.UnixMilli(), p.UpdatedAt().UnixMilli()+1)).UTC()
 }
+
+// IsPublic reports whether a post may be listed for anybody, also without an account.
+func (p *Post) IsPublic() bool { return p.Visibility == Public && !p.LocalOnly }

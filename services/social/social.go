@@ -63,6 +63,9 @@ type Identity struct {
 // Anonymous reports whether nobody is logged in.
 func (i Identity) Anonymous() bool { return i.User == "" }
 
+// IsLocal reports whether the viewer belongs to this community, and so may read its local-only posts.
+func (i Identity) IsLocal() bool { return !i.Anonymous() && !IsRemote(i.User) }
+
 // Session is a login.
 type Session struct {
 	Token     string    `json:"token" doc:"Send it as Authorization: Bearer TOKEN, to any node."`

@@ -89,7 +89,7 @@ type Imported struct {
 
 // Skip counts the lines of an archive that were skipped for one reason.
 type Skip struct {
-	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote, recipients, media, visibility or poll-votes for posts that were imported without that part."`
+	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote, recipients, media or poll-votes for posts that were imported without that part."`
 	Reason string `json:"reason" enum:"exists,deleted,future,invalid,malformed,no-such-list,no-such-post,no-such-user,not-importable,removed,repeated,unknown,yourself" doc:"An account of another community is no-such-user unless both federate, even if a member here has the same username. So is one whose server did not answer: repeat the import later to add it."`
 	Count  int    `json:"count"`
 	Line   int    `json:"line" doc:"The first of these lines, counted from 1."`

@@ -58,7 +58,7 @@ func TestRemoteAccountsAndPostsAreShownAsCopies(t *testing.T) {
 			}
 		}
 		s.get(200, "/@ada/"+question).has(ours.URL)
-		s.get(200, "/tags/tea.rss").has("<link>https://far.example/@bo/1</link>", "@bo@far.example", "between us").lacks(post)
+		s.get(200, "/tags/tea.rss").has("<link>https://far.example/@bo/1</link>", "@bo@far.example").lacks(post, "between us")
 
 		for path, original := range map[string]string{account: "/@bo", account + "/with_replies": "/@bo", post: "/@bo/1", post + "/history": "/@bo/1"} {
 			s.get(200, path).header("X-Robots-Tag", "noindex").meta("robots", "noindex", "og:title", "", "og:url", "").lacks(".rss", "canonical").
@@ -77,9 +77,7 @@ func TestRemoteAccountsAndPostsAreShownAsCopies(t *testing.T) {
 		s.get(302, "/@ada/"+copied.ID).header("Location", post)
 		s.get(302, "/authorize_interaction?uri=https://far.example/").header("Location", "/login/search?uri=https%3A%2F%2Ffar.example%2F")
 
-		for _, path := range []string{"/@ada/" + kept, "/@ada", "/tags/tea"} {
-			s.get(200, path).has("between us", "Local only")
-		}
+		s.get(404, "/@ada/"+kept)
 
 		tag := s.get(200, "/@ada").Header().Get("ETag")
 		for _, r := range []reply{s.get(200, "/@ada", "Accept-Encoding", "gzip"), s.get(304, "/@ada", "If-None-Match", tag), s.get(404, "/@nobody"), s.get(302, "/@bo/"+question)} {

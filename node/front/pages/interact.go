@@ -82,7 +82,7 @@ func replyPage(v *visit) error {
 		return errNotFound
 	}
 	host, federates := v.home()
-	if !federates || p.LocalOnly {
+	if !federates {
 		return v.redirect(loginPath + p.Path)
 	}
 	link := p.Link("https://" + host)

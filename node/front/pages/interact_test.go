@@ -70,9 +70,7 @@ func TestVisitorsFollowAndReplyFromTheirOwnServer(t *testing.T) {
 		s.submit(http.StatusForbidden, "/@ada/follow", "https://other.example", "example.social").header("Location", "")
 		s.send("PUT", "/@ada/follow").header("Allow", "GET, HEAD, POST")
 
-		s.get(ok, local).has("Log in to reply").lacks("/reply")
-		s.get(found, local+"/reply").header("Location", "/login"+local)
-		for _, path := range []string{private + "/reply", "/@nobody/follow", "/@ada/x/reply"} {
+		for _, path := range []string{private + "/reply", local + "/reply", "/@nobody/follow", "/@ada/x/reply"} {
 			if r := s.get(missing, path); r.text != s.get(missing, "/@nobody").text {
 				s.t.Errorf("%s has a 404 page of its own: %s", path, r.text)
 			}

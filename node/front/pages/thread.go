@@ -56,7 +56,7 @@ func threadPage(v *visit) error {
 	if len(above) < len(t.Ancestors) && len(content.Ancestors) > 0 {
 		content.Earlier = content.Ancestors[0].Path
 	}
-	if _, federates := v.home(); federates && !focus.LocalOnly {
+	if _, federates := v.home(); federates {
 		content.Reply = focus.Path + replySuffix
 	}
 	indent(focus, content.Replies)

@@ -92,7 +92,10 @@ func (m *Migration) like(in mark, user, post string, r *record) error {
 
 func (m *Migration) repost(in mark, user, original string, r *record) error {
 	self := postRef{Number: r.number, Created: in.Created, URI: in.URI, Author: in.Account}
-	p := social.Post{ID: self.id(), Author: user, RepostOf: original, Visibility: r.narrow(visibilityOf(in.Visibility), in.LocalOnly), CreatedAt: in.Created.Time, LocalOnly: in.LocalOnly}
+	p := social.Post{
+		ID: self.id(), Author: user, RepostOf: original, CreatedAt: in.Created.Time,
+		Visibility: visibilityOf(in.Visibility), LocalOnly: in.LocalOnly,
+	}
 	if p.Visibility == social.Direct {
 		return leftOut("that are direct")
 	}

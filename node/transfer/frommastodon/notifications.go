@@ -32,7 +32,7 @@ func notificationTables() []table {
 						when 'status' then not exists (select from follows where account_id = a.id and target_account_id = actor.id and notify) end as undone,
 					n.activity_type = 'Status' and n.type is distinct from 'status' and exists (select from statuses repost where reblog_of_id = s.id and deleted_at is null
 						and account_id = case n.type when 'update' then a.id else actor.id end
-						and (visibility > 1 or {{column "repost" "statuses" "local_only" "false"}} or {{column "s" "statuses" "local_only" "false"}})) as private
+						and visibility > 1) as private
 				from ` + keptNotifications + ` n join accounts a on a.id = n.account_id join accounts actor on actor.id = n.from_account_id
 					left join mentions m on n.activity_type = 'Mention' and m.id = n.activity_id
 					left join favourites f on n.activity_type = 'Favourite' and f.id = n.activity_id
@@ -110,7 +110,7 @@ func (*Migration) notification(in notification, r *record) error {
 		return leftOut("of edits or new posts, if the member has since undone the repost or turned the bell off")
 	}
 	if in.Private {
-		return leftOut("that come from a followers-only or local-only repost")
+		return leftOut("that come from a followers-only repost")
 	}
 	var cause store.Mutation
 	quiet := schema.EncodeCause(schema.Cause{By: n.Actor})

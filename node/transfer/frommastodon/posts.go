@@ -175,15 +175,6 @@ func visibilityNamed(name string) social.Visibility {
 	return visibilityOf(slices.Index([]string{"public", "unlisted", "private"}, name))
 }
 
-// narrow returns the visibility that a post gets. glitch-soc and Hometown hide a local-only post from visitors, and we do not.
-func (r *record) narrow(v social.Visibility, isLocalOnly bool) social.Visibility {
-	if !isLocalOnly || !v.Open() {
-		return v
-	}
-	r.notes = append(r.notes, noteOn(r.name(), "stricter: public and unlisted posts with local_only become followers-only, so that visitors cannot read them; they stay local-only"))
-	return social.Followers
-}
-
 // quotePolicyOf reads who may quote without approval.
 func quotePolicyOf(flags int) social.QuotePolicy {
 	switch {
@@ -239,7 +230,7 @@ func (m *Migration) post(in post, r *record) (listed store.Mutation, _ error) {
 	current := m.version(in, version{Text: in.Text, Warning: in.Warning, Sensitive: in.Sensitive, Format: in.Format})
 	in.noteCuts(r, current)
 	p := &current.Post
-	p.ID, p.Author, p.Visibility, p.LocalOnly = id, author.id(), r.narrow(visibilityOf(in.Visibility), in.LocalOnly), in.LocalOnly
+	p.ID, p.Author, p.Visibility, p.LocalOnly = id, author.id(), visibilityOf(in.Visibility), in.LocalOnly
 	p.CreatedAt, p.EditedAt = cmp.Or(in.Post.Created.Time, social.TimeOf(id)), in.Edited.orNil()
 	p.ReplyTo, p.Quote, p.QuoteApproval = in.Parent.id(), in.Quote.Post.id(), in.Quote.Approval
 	if p.MissingParent = in.AnswersOther && p.ReplyTo == ""; p.ReplyTo != "" {
@@ -290,7 +281,7 @@ func (r *record) addPostRows(p social.Post, ms []store.Mutation) {
 			r.add(m)
 		}
 	}
-	if p.Visibility != social.Public {
+	if !p.IsPublic() {
 		r.undoWith(store.Mutation{Key: schema.NeverPublic(p.ID), Op: store.Put})
 	}
 }

@@ -1,7 +1,6 @@
 package frommastodon
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 
@@ -87,10 +86,6 @@ func (r *record) postingDefaults(in member, p preferences) []store.FieldValue {
 	visibility := p.visibility(in.Locked)
 	if visibility == social.Direct && p["default_privacy"] != "direct" {
 		r.noteAccount(in.Account, "stricter: members with an unknown default_privacy write direct posts by default")
-	}
-	if p.isLocalOnly() && cmp.Or(visibility, social.Public).Open() {
-		visibility = social.Followers
-		r.noteAccount(in.Account, "stricter: with default_federation off, new posts are local-only and also followers-only by default, so that visitors cannot read them")
 	}
 	language, _ := social.ParseLanguage(textOf(p["default_language"]))
 	return set(

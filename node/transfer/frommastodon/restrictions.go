@@ -59,7 +59,7 @@ var restrictions = []restriction{
 	},
 	{
 		needs: "statuses.local_only", rows: "(select) one",
-		text: "not kept: visitors can read a new local_only post if it is public or unlisted, and an emoji in its text does not make a post local-only; tell your members",
+		text: "not kept: an emoji in its text does not make a new post local-only; tell your members",
 	},
 	{rows: siteRows("noindex", yes), text: "not kept: noindex as the default for new members"},
 	{rows: siteRows("default_federation", no), text: "not kept: default_federation as the default for new members"},

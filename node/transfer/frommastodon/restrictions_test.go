@@ -22,7 +22,7 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 		f.load("restrictions.sql")
 		f.env += "SECRET_MODE=hunter2\nSMTP_PORT=25\nSINGLE_USER_MODE=yes\n"
 		for _, report := range []frommastodon.Report{f.takeOver(dryRun, oneChunk), f.takeOver(oneChunk)} {
-			f.announces(report, "local_only become followers-only", "with default_federation off", "not kept: norss", "the setting trends", "local_live_feed_access",
+			f.announces(report, "an emoji in its text", "not kept: norss", "the setting trends", "local_live_feed_access",
 				"only admins can reset passwords", "become moderators 1 [@keyed]", "can use the role once they have one 1 [@Ada]", "can now also decide appeals",
 				"allowed domains below a blocked domain", "scheduled posts of accounts that are frozen", "[SINGLE_USER_MODE in line 8]",
 				"[circles]", "[statuses.members_only]", "[hide_likes secret_mode]", "[SECRET_MODE]")
@@ -30,7 +30,7 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 		}
 		f.answers([]exchange{
 			// Local-only posts.
-			{"ada", "GET /api/v1/statuses/111010000000000000", "visibility local_only", "private true"},
+			{"ada", "GET /api/v1/statuses/111010000000000000", "visibility local_only", "unlisted true"},
 			{visitor, "GET /api/v1/statuses/111010000000000000", "", "404"},
 			{visitor, "GET /api/v1/statuses/111011000000000000", "", "404"},
 			{visitor, "GET /api/v1/statuses/" + repost, "", "404"},
@@ -39,7 +39,7 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 			{"bob", "GET /api/v1/scheduled_statuses", "params.visibility", "private private private private"},
 			{"admin", "GET /api/v1/scheduled_statuses", "params.visibility", "private"},
 			{"ada", "GET /api/v1/scheduled_statuses", "params.visibility", "private"},
-			{"ada", `POST /api/v1/statuses {"status": "Hello"}`, "visibility local_only", "private true"},
+			{"ada", `POST /api/v1/statuses {"status": "Hello"}`, "visibility local_only", "public true"},
 			// Other settings.
 			{"admin", "GET /api/v1/accounts/verify_credentials", "source.privacy", "private"},
 			{visitor, "GET /api/v1/accounts/" + ada, "discoverable", "false"},

@@ -87,9 +87,7 @@ func (m *Migration) scheduled(in scheduled, r *record) error {
 	chosen := in.preferences()
 	n.Visibility, n.QuotePolicy = cmp.Or(n.Visibility, chosen.visibility(in.Locked)), chosen.quotePolicy()
 	n.Sensitive = n.Sensitive || p.Sensitive == "" && isOn(chosen["default_sensitive"])
-	if m.isLocalOnly(in) {
-		n.LocalOnly, n.Visibility = true, r.narrow(cmp.Or(n.Visibility, social.Public), true)
-	}
+	n.LocalOnly = m.isLocalOnly(in)
 	if n.Language, _ = social.ParseLanguage(p.Language); p.QuotePolicy != nil {
 		n.QuotePolicy = quotePolicyOf(*p.QuotePolicy)
 	}

@@ -89,7 +89,7 @@ var all = []*Table{
 			{Name: "origin_uri", Kind: Text, Optional: true, Doc: "The ActivityPub ID of a post of another server. Null for a member's post."},
 			{Name: "origin_url", Kind: Text, Optional: true, Doc: "Its web page on that server."},
 			{Name: "origin_domain", Kind: Text, Optional: true, Doc: "The host name of that server. Null for a member's post."},
-			{Name: "local_only", Kind: Boolean, Optional: true, Doc: "Whether the post is kept from other servers."},
+			{Name: "local_only", Kind: Boolean, Optional: true, Doc: "Whether only members can read the post."},
 			{Name: "html", Kind: Text, Optional: true, Doc: "The current text as sanitized HTML, for a post of another server. Null if that would add nothing."},
 			{Name: "reply_policy", Kind: Text, Optional: true, Doc: "Who may reply to the post: followers or mentioned. Null for everyone."},
 			appData,

@@ -269,7 +269,7 @@ func (s *Service) audience(ctx context.Context, m schema.Medium) (hidden, public
 		return standing.Hidden(), m.UsedBy == m.Owner, p
 	}
 	p, err = schema.DecodePost(m.UsedBy, rows[1])
-	return standing.Hidden(), err == nil && p.Visibility == social.Public && standing == "", p
+	return standing.Hidden(), err == nil && p.IsPublic() && standing == "", p
 }
 
 // isOfHiddenPost reports whether what uses a file is a post that a moderator has removed, or a video of one.

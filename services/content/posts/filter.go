@@ -126,7 +126,6 @@ func passes(v resolved, f social.PostFilter) bool {
 		f.Searchable && v.post.Visibility == social.Unlisted,
 		f.Author != "" && v.post.Author != f.Author,
 		f.Local && social.IsRemote(v.post.Author), f.Remote && !social.IsRemote(v.post.Author),
-		f.Federated && v.post.LocalOnly,
 		f.WithMedia && len(v.post.Media) == 0,
 		(f.NoDirect || f.Concise && f.List != "") && v.post.Visibility == social.Direct,
 		f.NoReposts && v.original != nil,

@@ -117,7 +117,7 @@ func (s *Service) hide(ctx context.Context, viewer social.Identity, views []*vie
 	var authors []string // of followers-only posts
 	for i, v := range views {
 		switch {
-		case v != nil && v.post.LocalOnly && social.IsRemote(viewer.User):
+		case v != nil && v.post.LocalOnly && !viewer.IsLocal():
 			views[i] = nil
 		case v == nil || v.post.Visibility.Open() || isFor(v.post, viewer):
 		case v.post.Visibility == social.Followers && !viewer.Anonymous():

@@ -7,7 +7,7 @@ import (
 )
 
 // Withdrawn reports for each deleted post whether Fresh would have returned it to the viewer. Each
-// post must have ID, Author, Visibility, Mentions, Tags and RepostOf set; Mentions are its
+// post must have ID, Author, Visibility, LocalOnly, Mentions, Tags and RepostOf set; Mentions are its
 // recipients, as in schema.Audience.
 func (s *Service) Withdrawn(ctx context.Context, viewer social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error) {
 	if len(gone) == 0 {

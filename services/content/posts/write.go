@@ -250,7 +250,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 func Removal(p social.Post) []store.Mutation {
 	removal := schema.PostRemoval(p.Author, p.ID)
 	removal[0].If = store.IfExists
-	if p.Visibility != social.Public {
+	if !p.IsPublic() {
 		removal = append(removal, store.Mutation{Key: schema.NeverPublic(p.ID), Op: store.Put})
 	}
 	if p.Pinned {

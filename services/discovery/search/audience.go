@@ -17,6 +17,7 @@ import (
 type audience struct {
 	Following []ulid.ULID `cbor:"7,keyasint,omitempty"` // authors whose followers-only posts are searched
 	Without   []ulid.ULID `cbor:"8,keyasint,omitempty"` // authors whose posts are left out
+	IsMember  bool        `cbor:"10,keyasint,omitempty"`
 }
 
 // maxFollowing is the maximum number of authors whose followers-only posts are searched for one
@@ -47,7 +48,7 @@ func (s *Service) audienceOf(ctx context.Context, viewer social.Identity, author
 		return err
 	})
 	if err := group.Wait(); errors.Is(err, store.ErrUnavailable) {
-		return audience{}, nil
+		return audience{IsMember: viewer.IsLocal()}, nil
 	} else if err != nil {
 		return audience{}, err
 	}
@@ -59,7 +60,7 @@ func (s *Service) audienceOf(ctx context.Context, viewer social.Identity, author
 		hidden[id] = true
 	}
 	following = slices.DeleteFunc(following, func(id string) bool { return hidden[id] })
-	return audience{Following: compact(following), Without: compact(without)}, nil
+	return audience{Following: compact(following), Without: compact(without), IsMember: viewer.IsLocal()}, nil
 }
 
 func compact(ids []string) []ulid.ULID {

@@ -181,7 +181,7 @@ const (
 
 // version is the version of the text analysis. An index of another version would not
 // match queries.
-const version = "6"
+const version = "7"
 
 // ready opens the saved index on the first call, and rebuilds a damaged one.
 func (x *Indexer) ready() (err error) {

@@ -105,7 +105,7 @@ func (x *Indexer) look(ctx context.Context, snap text.Snapshot, r request, wante
 	}
 	cut := text.Selection{
 		Limit: r.Limit, After: r.After, Before: r.Before, Newest: r.Params.Newest,
-		From: firstID(r.Params.Since), Until: firstID(r.Params.Until), Wanted: within,
+		From: firstID(r.Params.Since), Until: firstID(r.Params.Until), Wanted: within, LocalOnly: r.IsMember,
 		Without: idStrings(r.Without), Following: slices.DeleteFunc(idStrings(r.Following), func(id string) bool { return !within(id) }),
 	}
 	a.Hits, err = q.Search(ctx, snap, r.Stats, cut)

@@ -133,7 +133,7 @@ func (x *Indexer) addPost(b *text.Batch, p *social.Post, author crdt.Row) {
 	limited := standing == social.Silenced || schema.IsSet(author, schema.FieldUnindexed)
 	b.Put = append(b.Put, x.analyzer.Post(text.Post{
 		ID: p.ID, Author: p.Author, Text: p.Text, More: p.OtherTexts(), Tags: p.Tags,
-		Public: p.Visibility == social.Public && !limited, Partition: x.partitionOf(p.ID),
+		Public: p.Visibility == social.Public && !limited, LocalOnly: p.LocalOnly, Partition: x.partitionOf(p.ID),
 	}))
 }
 

@@ -64,7 +64,7 @@ func (p *part) touch(id string) {
 func mayTrend(p *social.Post, author crdt.Row) bool {
 	u, err := schema.DecodeUser(p.Author, author)
 	return err == nil && u.Discoverable() && u.Origin == nil && u.Standing == "" &&
-		p.Visibility == social.Public && p.RepostOf == "" && p.ImportedAt == nil && !p.Sensitive && p.ContentWarning == ""
+		p.IsPublic() && p.RepostOf == "" && p.ImportedAt == nil && !p.Sensitive && p.ContentWarning == ""
 }
 
 // topPosts returns the strongest posts of some partitions. It counts at most twice as many.

@@ -151,7 +151,7 @@ func (c *Counter) read(ctx context.Context, entries []store.Entry) (map[string]u
 		p, err := schema.DecodePost(e.Key.Sort, e.Row)
 		if err != nil {
 			c.cfg.Logger.Error("a post cannot be counted", "key", e.Key, "error", err)
-		} else if p.Visibility == social.Public && p.RepostOf == "" && p.ImportedAt == nil && (len(p.Tags) > 0 || p.Card != nil) {
+		} else if p.IsPublic() && p.RepostOf == "" && p.ImportedAt == nil && (len(p.Tags) > 0 || p.Card != nil) {
 			posts = append(posts, p)
 		}
 	}

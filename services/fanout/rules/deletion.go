@@ -124,7 +124,7 @@ func (d *derivation) removeIfOwnedBy(ctx context.Context, file, user string) err
 func (d *derivation) purgePosts(ctx context.Context, user string) error {
 	steps := []func(e store.Entry) error{
 		func(e store.Entry) error {
-			if a, err := schema.DecodeAudience(e.Row); err != nil || a.Visibility == social.Public {
+			if a, err := schema.DecodeAudience(e.Row); err != nil || a.IsPublic() {
 				return err
 			}
 			return d.add(ctx, present(schema.NeverPublic(schema.Other(e.Key)), true))

@@ -41,7 +41,7 @@ func (d *derivation) hookPost(ctx context.Context, event, subject string, p soci
 			return err
 		}
 	}
-	if p.Visibility == social.Public {
+	if p.IsPublic() {
 		concerned = append(slices.Clip(concerned), social.Operators)
 	}
 	for i, user := range concerned {
@@ -111,7 +111,7 @@ func deliveries(
 // hookNew queues a new public post for the operators' webhooks. Reposts are sent as notifications
 // instead.
 func (d *derivation) hookNew(ctx context.Context, author, id string, a schema.Audience) error {
-	if a.Visibility != social.Public || d.isHistory(social.TimeOf(id)) {
+	if !a.IsPublic() || d.isHistory(social.TimeOf(id)) {
 		return nil
 	}
 	if hooks, err := d.operators(d.reads); err == nil && len(hooks) == 0 {
@@ -138,7 +138,7 @@ func (d *derivation) hookGone(ctx context.Context, author, id string, a schema.A
 	}
 	slot, _ := social.SlotOf(id)
 	subject := social.DerivedID(slot, mark.Time.Time(), social.PostRemoved, id)
-	p := social.Post{ID: id, Author: author, Visibility: a.Visibility, Mentions: a.Mentions}
+	p := social.Post{ID: id, Author: author, Visibility: a.Visibility, LocalOnly: a.LocalOnly, Mentions: a.Mentions}
 	return d.hookPost(ctx, social.PostRemoved, subject, p, append(links.Mentions, author, links.ReplyAuthor)...)
 }
 

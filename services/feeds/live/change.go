@@ -35,6 +35,7 @@ type change struct {
 	Dot        causal.Dot
 	Author     string
 	Visibility social.Visibility
+	LocalOnly  bool
 	Mentions   []string
 	Tags       []string
 	RepostOf   string
@@ -70,7 +71,10 @@ func deletionOf(e store.Event, listed store.Entry) (gone change, ok bool) {
 	author, post, _ := schema.Split(listed.Key)
 	audience, err := schema.DecodeAudience(listed.Row)
 	links, unread := schema.DecodeLinks(listed.Row)
-	gone = change{Kind: KindDeleted, Post: post, Dot: e.Dot, Author: author, Visibility: audience.Visibility, Mentions: audience.Mentions, Tags: links.Tags}
+	gone = change{
+		Kind: KindDeleted, Post: post, Dot: e.Dot, Author: author, Tags: links.Tags,
+		Visibility: audience.Visibility, LocalOnly: audience.LocalOnly, Mentions: audience.Mentions,
+	}
 	for _, r := range e.Rows {
 		if r.Key.Family != schema.FamilyReposted {
 			continue
@@ -222,5 +226,6 @@ func (st *Stream) edit(ch channel, id string, post *social.Post) (events []Event
 func (c *change) post() social.Post {
 	return social.Post{
 		ID: c.Post, Author: c.Author, Visibility: c.Visibility, Mentions: c.Mentions, Tags: c.Tags, RepostOf: c.RepostOf,
+		LocalOnly: c.LocalOnly,
 	}
 }

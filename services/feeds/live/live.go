@@ -27,7 +27,7 @@ type Posts interface {
 	// that the post, or one that it refers to, was not found.
 	Fresh(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) (posts []*social.Post, absent []bool, err error)
 	// Withdrawn reports for each deleted post whether Fresh would have returned it. Only ID,
-	// Author, Visibility, Mentions, Tags and RepostOf are set in the posts.
+	// Author, Visibility, LocalOnly, Mentions, Tags and RepostOf are set in the posts.
 	Withdrawn(ctx context.Context, viewer social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error)
 	// FollowedTags returns the hashtags that the user follows.
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)

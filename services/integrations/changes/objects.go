@@ -80,7 +80,7 @@ func friendOf(v *view, k store.Key, row crdt.Row) (any, error) {
 // postOf returns a post. A repost is reported as a repost.
 func postOf(v *view, k store.Key, row crdt.Row) (any, error) {
 	p, err := schema.DecodePost(k.Sort, row)
-	if err != nil || p.RepostOf != "" || !v.admits(p.Visibility) {
+	if err != nil || p.RepostOf != "" || !v.admits(&p) {
 		return nil, err
 	}
 	if p.Poll != nil {
@@ -96,12 +96,17 @@ func postOf(v *view, k store.Key, row crdt.Row) (any, error) {
 	return p, nil
 }
 
-func reactionOf(_ *view, k store.Key, row crdt.Row) (any, error) {
+func reactionOf(v *view, k store.Key, row crdt.Row) (any, error) {
 	user, post, _ := schema.Split(k)
 	r := social.Reaction{User: user, Post: post, CreatedAt: since(row)}
 	if k.Family == schema.FamilyReposted {
 		last, _ := row.Last()
 		r.Repost = string(last.Value)
+	}
+	if _, isID := social.SlotOf(r.Repost); isID && v.filter.Public {
+		if repost, err := v.storeView.Get(schema.Post(r.Repost)); err != nil || schema.IsSet(repost, schema.FieldLocalOnly) {
+			return nil, err
+		}
 	}
 	return r, nil
 }
@@ -172,11 +177,11 @@ func (v *view) withholds(account crdt.Row, of string) bool {
 	return v.filter.Public && (standing.Hidden() || standing == social.Silenced && (of == social.TypePost || of == social.TypeRepost))
 }
 
-func (v *view) admits(post social.Visibility) bool {
+func (v *view) admits(p *social.Post) bool {
 	switch {
 	case v.filter.Public:
-		return post == social.Public
-	case post == social.Direct:
+		return p.IsPublic()
+	case p.Visibility == social.Direct:
 		return v.filter.Direct
 	}
 	return true

@@ -98,7 +98,7 @@ func (s *Service) isPublic(ctx context.Context, post store.Entry) bool {
 		}
 	}
 	p, err := schema.DecodePost(post.Key.Sort, post.Row)
-	if err != nil || p.Visibility != social.Public {
+	if err != nil || !p.IsPublic() {
 		return false
 	}
 	author, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.User(p.Author)})

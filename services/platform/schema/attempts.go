@@ -277,7 +277,7 @@ func (a attempt) removal(other string, keeps func(file string) bool, further ...
 	gone.Fields = append(gone.Fields, further...)
 	unpin := store.Mutation{Key: Pinned(a.Author, a.ID), Op: store.Remove, OnlySeen: true}
 	ms := []store.Mutation{{Key: Post(a.ID), Op: store.Remove}, gone, unpin}
-	if a.Visibility != social.Public {
+	if !a.IsPublic() {
 		ms = append(ms, store.Mutation{Key: NeverPublic(a.ID), Op: store.Put})
 	}
 	for _, m := range a.Media {

@@ -46,7 +46,7 @@ type Reach string
 // The reaches.
 const (
 	ForAll       Reach = "a"
-	ForLocals    Reach = "l" // all but other servers
+	ForLocals    Reach = "l" // all members
 	ForFollowers Reach = "f"
 	ForAuthor    Reach = "d"
 )

@@ -479,7 +479,11 @@ func EncodeEdit(at time.Time, to string) []byte {
 type Audience struct {
 	Visibility social.Visibility
 	Mentions   []string // the recipients: see social.Post.Recipients
+	LocalOnly  bool
 }
+
+// IsPublic is social.Post.IsPublic.
+func (a Audience) IsPublic() bool { return a.Visibility == social.Public && !a.LocalOnly }
 
 // EncodeAudience returns the birth value of the author post row of p.
 func EncodeAudience(p social.Post) []byte {
@@ -498,9 +502,9 @@ func DecodeAudience(row crdt.Row) (Audience, error) {
 	}
 	v, err := visibilityOf(row, rec.Visibility)
 	if err != nil || !IsSet(row, FieldDecided) {
-		return Audience{Visibility: v, Mentions: rec.Mentions}, err
+		return Audience{Visibility: v, Mentions: rec.Mentions, LocalOnly: IsSet(row, FieldLocalOnly)}, err
 	}
 	var p social.Post
 	err = applyDecision(&p, row)
-	return Audience{Visibility: p.Visibility, Mentions: p.Recipients()}, err
+	return Audience{Visibility: p.Visibility, Mentions: p.Recipients(), LocalOnly: IsSet(row, FieldLocalOnly)}, err
 }

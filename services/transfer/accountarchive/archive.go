@@ -193,9 +193,7 @@ func (im *importer) archivedPosts(ctx context.Context, u *unpacked, o outbox, so
 	others := im.findPosts(ctx, referred)
 	for _, n := range notes {
 		p := n.translate(func(uri string) string { return cmp.Or(o.ids[uri], others[uri]) })
-		if im.line = n.number; p.Visibility != n.visibility() {
-			im.skip("visibility", social.SkipNotImportable, "local-only posts became followers-only, so that visitors still cannot read them", im.line)
-		}
+		im.line = n.number
 		for i, path := range n.files {
 			m, err := im.archivedFile(ctx, u, path, n.Attachments[i])
 			if err != nil {
@@ -220,9 +218,6 @@ func (n archivedNote) translate(idOf func(uri string) string) social.Post {
 	p.Text = text.Lines(activitypub.Text(n.Content, activitypub.TextOptions{Mention: qualified(n.Object), HasQuote: p.Quote != ""}))
 	// Hometown has a property for a post that is not federated, and glitch-soc ends its text with an eye.
 	p.LocalOnly = n.LocalOnly || strings.HasSuffix(strings.TrimSuffix(p.Text, "\ufe0f"), "👁")
-	if p.LocalOnly { // they also hide it from visitors
-		p.Visibility = p.Visibility.Narrower(social.Followers)
-	}
 	if p.Visibility.Open() {
 		p.QuotePolicy = n.QuotePolicy(n.Author + "/followers")
 	}

@@ -139,8 +139,8 @@ func TestThePostsOfAnArchiveKeepTheirLimits(t *testing.T) {
 	const public, followers = `"content":"<p>grün 🍇</p>",`, `"https://old.example/users/ann/followers"`
 	for i, c := range []struct{ properties, want string }{
 		{public, "public false "},
-		{public + `"localOnly":true,`, "followers true "},
-		{`"content":"<p>here 👁️</p>",`, "followers true "},
+		{public + `"localOnly":true,`, "public true "},
+		{`"content":"<p>here 👁️</p>",`, "public true "},
 		{public + `"directMessage":true,`, "direct false "},
 		{public + `"interactionPolicy":{"canQuote":{"automaticApproval":[` + followers + `]}},`, "public false followers"},
 		{public + `"interactionPolicy":{"canQuote":{"automaticApproval":["https://old.example/users/ann"]}},`, "public false nobody"},

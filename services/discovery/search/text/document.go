@@ -31,6 +31,7 @@ type Post struct {
 	More             []string // its content warning, descriptions of media and poll options
 	Tags             []string // folded
 	Public           bool     // otherwise visible only to the author and followers
+	LocalOnly        bool     // a public post is visible only to members
 	Partition        uint16
 }
 
@@ -112,14 +113,17 @@ func (a *Analyzer) Post(p Post) Document {
 		Field{Name: fieldAuthor, Terms: a.singleTerm(p.Author)},
 		Field{Name: fieldLanguage, Terms: a.singleTerm(language)},
 	)}
-	if p.Public {
+	switch {
+	case p.Public && p.LocalOnly:
+		followersOnlyFields(d.Fields, allMembers)
+	case p.Public:
 		var listed []string
 		for _, tag := range p.Tags {
 			listed = append(listed, listedTerm(tag, p.Partition))
 		}
 		d.Fields = append(d.Fields, Field{Name: fieldListed, Terms: uniqueTerms(listed...)},
 			Field{Name: fieldLength, Terms: a.singleTerm(strconv.Itoa(roundLength(len(ws))))})
-	} else {
+	default:
 		followersOnlyFields(d.Fields, p.Author)
 	}
 	d.Fields = append(d.Fields, Field{Name: fieldPartition, Terms: a.singleTerm(partitionTerm(p.Partition))})

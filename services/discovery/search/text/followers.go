@@ -7,6 +7,9 @@ package text
 // followersPrefix is the prefix of the field names of followers-only posts.
 const followersPrefix = "f"
 
+// allMembers takes the place of the author for public posts that are local-only, so that they form one part.
+const allMembers = "members"
+
 func followersOnlyFields(fields []Field, author string) {
 	for i := range fields {
 		for j := range fields[i].Terms {

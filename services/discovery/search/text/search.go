@@ -35,6 +35,8 @@ type Selection struct {
 	Without []string
 	// Following lists the authors whose followers-only posts are also searched.
 	Following []string
+	// LocalOnly adds the public posts that only members may see.
+	LocalOnly bool
 }
 
 // Search returns the best hits, in order.
@@ -53,6 +55,11 @@ func (q *Query) Search(ctx context.Context, snap Snapshot, stats Statistics, cut
 	}
 	if err := search(snap, cut.Without); err != nil {
 		return nil, err
+	}
+	if cut.LocalOnly {
+		if err := search(forFollowers{snap, allMembers}, cut.Without); err != nil {
+			return nil, err
+		}
 	}
 	for _, author := range cut.Following {
 		if err := ctx.Err(); err != nil {

@@ -359,8 +359,8 @@ func importedFiles(t *testing.T, s *browsertest.Fixture) {
 	dir := t.TempDir()
 	var files []string
 	for name, content := range map[string]string{
-		"following_accounts.csv":   "Account address,Show boosts,Notify on new posts,Languages\noldfriend@old.example,true,false,\nlost@old.example,true,false,\n",
-		"blocked_accounts (1).csv": "oldfoe@old.example\n", // only its name says what it is
+		"following_accounts.csv":   "Account address,Show boosts,Notify on new posts,Languages\noldfriend,true,false,\nlost@old.example,true,false,\n",
+		"blocked_accounts (1).csv": "oldfoe\n", // only its name says what it is
 		"lists.csv":                strings.Repeat("x", sheet.MaxBytes+1),
 		"bookmarks.csv":            "",
 		"people.csv":               "oldfriend@old.example\n",
@@ -385,7 +385,7 @@ func importedFiles(t *testing.T, s *browsertest.Fixture) {
 	}
 	p.CheckLayout("settings-import")
 
-	p.Choose("#archive", "oldfriend@old.example\n")
+	p.Choose("#archive", "oldfriend\n")
 	p.Send("#import", "type", "mutes")
 	p.Shows("#imported", "Imported 1 mute.")
 }
