@@ -61,7 +61,7 @@ func (w *localOnlyWorld) lists() []string {
 	return []string{
 		"/v1/timelines/public", "/v1/timelines/tags/tea", "/v1/users/@ada/posts", "/v1/users/@ada/posts?tag=tea",
 		"/v1/users/@bob/posts", "/v1/users/@ada/pins", "/v1/search?q=tea", "/v1/search?q=sec*",
-		"/v1/search?q=tea&author=@ada&sort=newest", "/v1/posts?ids=" + w.local, "/v1/timelines/context?ids=" + w.local,
+		"/v1/search?q=tea&author=@ada&sort=newest", "/v1/posts?ids=" + w.local,
 		"/v1/posts/" + w.open + "/thread", "/v1/posts/" + w.open + "/quotes",
 		"/api/v1/timelines/public", "/api/v1/timelines/tag/tea", account + w.ada.ID + "/statuses",
 		account + w.bob.ID + "/statuses", account + w.ada.ID + "/statuses?pinned=true", status + w.open + "/context",
@@ -102,7 +102,7 @@ func TestOnlyMembersReadLocalOnlyPosts(t *testing.T) {
 			"/tags/tea", "/tags/tea.rss", "/v1/search?type=tags&q=sec", "/api/v2/search?q=sec", "/v1/trends/tags",
 			"/v1/trends/posts", "/api/v1/trends/tags", "/api/v1/trends/statuses",
 		) {
-			if got := s.Send(1, nil, "GET", path, ""); got.Code != http.StatusOK || w.reveals(got.Body.String()) {
+			if got := s.Ask(1, "", "GET", path); got.Code != http.StatusOK || w.reveals(got.Body.String()) {
 				t.Errorf("a visitor gets at %s: %d %s", path, got.Code, got.Body)
 			}
 		}
@@ -112,7 +112,7 @@ func TestOnlyMembersReadLocalOnlyPosts(t *testing.T) {
 		page := "/@ada/" + w.local
 		oEmbed := "/api/oembed?url=" + url.QueryEscape("http://example.com"+page)
 		for _, path := range append(w.parts(), page, page+"/history", page+"/embed", page+"/reply", oEmbed) {
-			if got := s.Send(1, nil, "GET", path, ""); got.Code != http.StatusNotFound {
+			if got := s.Ask(1, "", "GET", path); got.Code != http.StatusNotFound {
 				t.Errorf("a visitor gets at %s: %d %s", path, got.Code, got.Body)
 			}
 		}

@@ -404,7 +404,8 @@ func TestAnApplicationEndsAUsersLoginsAndDeletesTheAccount(t *testing.T) {
 
 		w.Succeeds(w.at(0).DeleteApplicationUser(ctx, "7"))
 		w.Settle()
-		w.Equal("zoe", w.session(0, "7", "zoe").User.Username)
+		w.Refused(409, "is taken")(w.logIn(0, "7", "zoe"))
+		w.Equal("zia", w.session(0, "7", "zia").User.Username)
 	})
 }
 

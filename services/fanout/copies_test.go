@@ -337,7 +337,8 @@ func TestARestoreBringsBackTheValuesOfExactlyTheFamiliesThatDeclareIt(t *testing
 				return all
 			}
 			switch got, want := of(back), of(lost); {
-			case f == schema.FamilyFormerName, f == schema.FamilyRestored: // the first were not lost, and the restore writes the second
+			case f == schema.FamilyName, f == schema.FamilyFormerName: // they outlive the account
+			case f == schema.FamilyRestored: // the restore writes it
 			case comesBack(f):
 				if !slices.Equal(got, want) || len(want) == 0 && kind.IsSource() {
 					t.Errorf("%s:\n got %q\nwant %q", kind.Name, got, want)

@@ -214,7 +214,7 @@ func TestInterruptedAccountDeletionCompletes(t *testing.T) {
 		if keys := w.rows.Keys(schema.FamilyCredential); len(keys) != 1 {
 			t.Errorf("credentials %v, want bob's", keys)
 		}
-		w.signUp("ann")
+		w.wantTaken("ann")
 	})
 }
 

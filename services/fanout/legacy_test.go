@@ -23,7 +23,7 @@ func TestAnUndecidedPostOfAnEarlierReleaseGetsItsAuthorsDefaults(t *testing.T) {
 			schema.Text(schema.FieldUndecided, string(social.Public)), schema.Flag(schema.FieldMayBeLocal, true))
 		w.write(store.Mutation{Key: schema.Post(p.ID), Op: store.Put, Value: schema.EncodePost(p)}, listed)
 		synctest.Wait()
-		got, err := w.posts.Get(t.Context(), social.Identity{}, p.ID)
+		got, err := w.posts.Get(t.Context(), ann, p.ID)
 		if err != nil || got.Visibility != social.Unlisted || !got.LocalOnly {
 			t.Errorf("%+v, %v", got, err)
 		}

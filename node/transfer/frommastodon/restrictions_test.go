@@ -36,9 +36,9 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 			{visitor, "GET /api/v1/statuses/" + repost, "", "404"},
 			{visitor, "GET /api/v1/statuses/" + teaPost + "/history", "", "404"},
 			{visitor, "GET /api/v1/accounts/" + ada + "/statuses?pinned=true", "id", ""},
-			{"bob", "GET /api/v1/scheduled_statuses", "params.visibility", "private private private private"},
+			{"bob", "GET /api/v1/scheduled_statuses", "params.visibility", "private public public public"},
 			{"admin", "GET /api/v1/scheduled_statuses", "params.visibility", "private"},
-			{"ada", "GET /api/v1/scheduled_statuses", "params.visibility", "private"},
+			{"ada", "GET /api/v1/scheduled_statuses", "params.visibility", "unlisted"},
 			{"ada", `POST /api/v1/statuses {"status": "Hello"}`, "visibility local_only", "public true"},
 			// Other settings.
 			{"admin", "GET /api/v1/accounts/verify_credentials", "source.privacy", "private"},
@@ -57,6 +57,9 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 				t.Errorf("a visitor gets %d at %s, or reads a local-only post", reply.Code, path)
 			}
 		}
+		scheduler, _ := f.LogIn(0, "bob", password)
+		jobs := f.Ask(0, scheduler.Session.Token, "GET", "/v1/queues/grapevine.posts/jobs").Body.String()
+		f.Equal("3", strings.Count(jobs, `"local_only":true`))
 		f.Settle()
 		f.Equal("[]", f.eve.Inbox())
 

@@ -173,6 +173,8 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 	switch e.Key.Family {
 	case schema.FamilyAuthorPost:
 		return nil // purgePosts removed the known ones; a late one triggers another clean-up
+	case schema.FamilyFormerName:
+		return nil // the account still has its names if it is restored
 	case schema.FamilyReceived:
 		if err := d.rejectFollow(ctx, e); err != nil {
 			return err

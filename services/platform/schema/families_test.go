@@ -44,7 +44,8 @@ func TestChildRowsAreDeletedWithTheirParent(t *testing.T) {
 			t.Errorf("nothing lies under a %s", schema.KindOf(parent).Name)
 		}
 		for _, f := range under {
-			if k := schema.KindOf(f); !k.DeletedWith(parent) {
+			isKept := f == schema.FamilyFormerName // like the claims to the names; fan-out skips these rows
+			if k := schema.KindOf(f); k.DeletedWith(parent) == isKept {
 				t.Errorf("family %d, %s, does not end with the %s that its key begins with", f, k.Name, schema.KindOf(parent).Name)
 			}
 		}

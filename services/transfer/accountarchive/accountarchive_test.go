@@ -196,7 +196,7 @@ func TestArchiveIsImportedIntoAnotherCluster(t *testing.T) {
 	}
 
 	w.at = old.at.Add(time.Hour)
-	me, _ := w.signUp("mia"), w.signUp("bob")
+	me, other := w.signUp("mia"), w.signUp("bob")
 	file := old.export(ann)
 	done := w.importFile(me, file)
 	if !done.Complete || !done.Profile || done.Posts != 4 || done.Edits != 2 || done.Following != 0 ||

@@ -11,8 +11,8 @@ import (
 	"grapevine/services/social"
 )
 
-// withNamesakes returns two communities that do not federate. Both have bob, cyd and dan, and in the first ann has every
-// kind of relation to them.
+// withNamesakes returns two communities that do not federate. Both have bob, cyd and dan, and in the first ann has
+// every kind of relation to them.
 func withNamesakes(t *testing.T) (old, w *world, ann social.Identity, namesakes []social.Identity) {
 	old, w = newWorld(t), newWorld(t)
 	old.Hosts = func() []string { return []string{"old.example"} }
@@ -39,7 +39,8 @@ func (w *world) wantStrangers(who social.Identity, people []social.Identity) {
 
 func TestAnExportOfAnotherCommunitySkipsAndListsNamesakes(t *testing.T) {
 	t.Parallel()
-	for domain, host := range map[string]string{"": "", "old.example": "@old.example", "example.social": "@example.social"} {
+	hosts := map[string]string{"": "", "old.example": "@old.example", "example.social": "@example.social"}
+	for domain, host := range hosts {
 		old, w, ann, namesakes := withNamesakes(t)
 		mia := w.signUp("mia")
 		file := strings.Replace(old.export(ann), `"version":1,`, `"version":1,"domain":"`+domain+`",`, 1)

@@ -213,7 +213,15 @@ func (p *Player) deletes(ctx context.Context, user, _ string) error {
 		func() { p.Model.deletePost(id) })
 }
 
+// maxRenames is how many former names an account can have.
+const maxRenames = 20
+
 func (p *Player) renames(ctx context.Context, user, _ string) error {
+	u := p.Model.users[user]
+	if u.renames == maxRenames {
+		return nil
+	}
+	u.renames++
 	p.names++
 	name := fmt.Sprintf("user%d", p.names)
 	return p.update(ctx, user, client.UserPatch{Username: &name})

@@ -19,6 +19,8 @@ type set map[string]bool
 // user is an account. A relation between two accounts is stored with the one that created
 // it.
 type user struct {
+	renames int
+
 	id, name, display, bio string
 	follows, blocks, mutes set // ids of users
 	agreed                 set // users with whom this one has agreed to be friends

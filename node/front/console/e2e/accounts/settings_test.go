@@ -359,7 +359,8 @@ func importedFiles(t *testing.T, s *browsertest.Fixture) {
 	dir := t.TempDir()
 	var files []string
 	for name, content := range map[string]string{
-		"following_accounts.csv":   "Account address,Show boosts,Notify on new posts,Languages\noldfriend,true,false,\nlost@old.example,true,false,\n",
+		"following_accounts.csv": "Account address,Show boosts,Notify on new posts,Languages\n" +
+			"oldfriend,true,false,\nlost@old.example,true,false,\n",
 		"blocked_accounts (1).csv": "oldfoe\n", // only its name says what it is
 		"lists.csv":                strings.Repeat("x", sheet.MaxBytes+1),
 		"bookmarks.csv":            "",
