@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/testnet/realnode"
+	"grapevine/testnet/testenv"
 )
 
 func TestAdminAddressIsDiscoveredAndUsesTLS(t *testing.T) {
@@ -41,5 +43,33 @@ func TestAdminAddressIsDiscoveredAndUsesTLS(t *testing.T) {
 	}
 	if members, err := stranger.With(client.WithAdmin("https://" + ready.Admin)).Members(t.Context()); err != nil || len(members) != 1 {
 		t.Errorf("who names the address gets %v, %v", members, err)
+	}
+}
+
+// monitorOf returns a client of a node that has the monitoring token.
+func monitorOf(tb testing.TB, cfg config.Config, ready config.Ready, options ...client.Option) *client.Client {
+	tb.Helper()
+	c := client.New(ready.URL, options...).With(client.WithToken(testenv.Must(cfg.FindSecret()).MonitorToken()))
+	tb.Cleanup(c.Close)
+	return c
+}
+
+func TestMetricsNeedATokenExceptAtTheAdminAddress(t *testing.T) {
+	t.Parallel()
+	cfg, apart := config.Default(t.TempDir()), config.Default(t.TempDir())
+	apart.Admin = "127.0.0.1:0"
+	ready := realnode.Start(t, cfg)
+	for c, want := range map[*client.Client]int{
+		client.New(ready.URL):                                  http.StatusUnauthorized,
+		monitorOf(t, cfg, ready):                               0,
+		client.New("http://" + realnode.Start(t, apart).Admin): 0,
+	} {
+		body, err := c.Metrics(t.Context())
+		if client.StatusOf(err) != want || err != nil && want == 0 {
+			t.Errorf("%s: %v, want status %d", c.Base(), err, want)
+		} else if err == nil {
+			body.Close()
+		}
+		c.Close()
 	}
 }

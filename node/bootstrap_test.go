@@ -138,7 +138,7 @@ func TestStatusSuggestsJoinAddressAfterNodesMove(t *testing.T) {
 		}
 	})
 	first := realnode.Start(t, given(t, dirs[0], freeAddr(t), old[1]))
-	c := client.New("http://" + first.HTTP)
+	c := operatorOf(t, first)
 	defer c.Close()
 	o, err := c.Status(t.Context())
 	if err != nil || o.Well || len(o.Problems) == 0 || !strings.Contains(o.Problems[0].Do, "--join "+first.Gossip) {
@@ -194,7 +194,7 @@ func TestNodeWithOwnClusterIsNotReadyIfJoinNamesAnother(t *testing.T) {
 	others := realnode.Start(t, given(t, t.TempDir(), "127.0.0.1:0"))
 	dir := t.TempDir()
 	t.Run("started without --join", func(t *testing.T) { foundWithAccount(t, dir) })
-	c := client.New("http://" + realnode.Start(t, given(t, dir, "127.0.0.1:0", others.Gossip)).HTTP)
+	c := operatorOf(t, realnode.Start(t, given(t, dir, "127.0.0.1:0", others.Gossip)))
 	defer c.Close()
 	within(t, "it is not ready, and says what to do", func() error {
 		err := c.Ready(t.Context(), client.ReadyOptions{})

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -94,12 +93,12 @@ func (r *rig) equal(i, j int) bool {
 // metric sums a metric of a machine over its labels.
 func (r *rig) metric(i int, name string) (sum float64) {
 	r.tb.Helper()
-	reply, err := http.Get("http://" + r.ready[i].HTTP + "/metrics")
+	body, err := monitorOf(r.tb, r.cfgs[0], r.ready[i]).Metrics(r.tb.Context())
 	if err != nil {
 		r.tb.Fatal(err)
 	}
-	defer reply.Body.Close()
-	text, err := io.ReadAll(reply.Body)
+	defer body.Close()
+	text, err := io.ReadAll(body)
 	if err != nil {
 		r.tb.Fatal(err)
 	}

@@ -62,6 +62,7 @@ func secure(t *testing.T, dir string, more ...func(*config.Config)) config.Ready
 	t.Helper()
 	cfg := config.Default(t.TempDir())
 	cfg.TLSCert, cfg.TLSKey = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
+	cfg.SecretFile = given(t, "", "").SecretFile
 	for _, change := range more {
 		change(&cfg)
 	}
@@ -86,17 +87,18 @@ func served(t *testing.T, addr string) string {
 	return conn.ConnectionState().PeerCertificates[0].Subject.CommonName
 }
 
-// metricsOf returns the text of a node's metrics.
+// metricsOf returns the text of a node's metrics. The node must have the secret of given.
 func metricsOf(t *testing.T, c *http.Client, url string) string {
 	t.Helper()
-	reply, err := c.Get(url + "/metrics")
+	monitor := monitorOf(t, given(t, "", ""), config.Ready{URL: url}, client.WithHTTPClient(c))
+	body, err := monitor.Metrics(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer reply.Body.Close()
-	text, err := io.ReadAll(reply.Body)
-	if err != nil || reply.StatusCode != http.StatusOK {
-		t.Fatalf("status %d, %v", reply.StatusCode, err)
+	defer body.Close()
+	text, err := io.ReadAll(body)
+	if err != nil {
+		t.Fatal(err)
 	}
 	return string(text)
 }
@@ -113,7 +115,7 @@ func TestNodeWithCertificateServesAndAdvertisesHTTPS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	members, err := client.New(ready.URL, trust).Members(t.Context())
+	members, err := monitorOf(t, given(t, "", ""), ready, trust).Members(t.Context())
 	if err != nil || len(members) != 1 || client.URL(members[0].HTTP) != ready.URL {
 		t.Errorf("members %+v, %v", members, err)
 	}

@@ -22,6 +22,7 @@ func TestEdgeNodeIsListedWhileRunningAndNotReportedDownAfterwards(t *testing.T) 
 	edge, stop := realnode.StartStoppable(t, second)
 
 	ctx, asked := t.Context(), client.New(owner.URL)
+	monitor := monitorOf(t, first, owner)
 	named := func() bool {
 		_, found, err := resolver(owner.DNS).LookupSRV(ctx, "http", "tcp", "grapevine.")
 		_, port, _ := net.SplitHostPort(edge.HTTP)
@@ -35,7 +36,7 @@ func TestEdgeNodeIsListedWhileRunningAndNotReportedDownAfterwards(t *testing.T) 
 		t.Errorf("the owner has %+v, %v", u, err)
 	}
 	looks := func(nodes int) bool {
-		o, err := asked.Status(ctx)
+		o, err := monitor.Status(ctx)
 		if err != nil || !o.Verdict.Well || len(o.Ring.Members) != 1 || len(o.Nodes) != nodes {
 			return false
 		}

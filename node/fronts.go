@@ -45,15 +45,13 @@ func (n *Node) buildFronts(s integrationParts, b backupParts, d discoveryParts) 
 }
 
 func (n *Node) newGateway(a accountParts) (*gateway.Gateway, error) {
-	// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
-	hasPublicAddresses := n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0
 	return gateway.New(gateway.Config{
 		Users: a.foreign.Accepting(a.users), IsOperatorToken: n.secrets.IsOperatorToken,
 		MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
 		Cluster: &gateway.Cluster{
 			Transport: n.deps.Transport, Homes: a.homes, Draining: n.draining.Load, CacheFull: n.store.CacheFull,
 			MayBeSplit: n.store.Watermarks().MayBeSplit,
-			Now:        n.deps.Now, AwaitResumed: n.store.AwaitResumed, PublicAddresses: hasPublicAddresses,
+			Now:        n.deps.Now, AwaitResumed: n.store.AwaitResumed,
 			AccountOf: func(token string) string { return a.users.AccountOf(a.foreign.KnownToken(token)) },
 			CatchUp: func(ctx context.Context, account string) error {
 				return n.store.CatchUpAfterFailover(ctx, schema.User(account).Slot)

@@ -24,6 +24,7 @@ func awaitingCertificate(t *testing.T) config.Config {
 	cfg := config.Default(t.TempDir())
 	cfg.ACME, cfg.ACMEDirectory, cfg.PublicURL = true, acmetest.Start(t, time.Hour).Directory, "https://social.test"
 	cfg.PublicHTTPS, cfg.PublicHTTP = "127.0.0.1:0", "127.0.0.1:0"
+	cfg.SecretFile = given(t, "", "").SecretFile
 	return cfg
 }
 

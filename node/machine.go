@@ -487,7 +487,7 @@ func (m *Machine) Run(ctx context.Context) error {
 func (m *Machine) apiListeners() []apiListener {
 	all := []apiListener{{Listener: m.listener, handler: m.handler, operatorsAt: m.deps.Admin}}
 	if m.admin != nil {
-		all = append(all, apiListener{Listener: m.admin, handler: m.handler, unlimited: true})
+		all = append(all, apiListener{Listener: m.admin, handler: m.handler, isAdmin: true})
 	}
 	if m.certs != nil {
 		operatorsAt := cmp.Or(m.deps.Admin, m.localURL(m.listener, m.ready.HTTP))

@@ -44,19 +44,10 @@ func TestThreeMachinesFormAClusterAndServeEachOthersWrites(t *testing.T) {
 
 func TestMachineServesProcessMetrics(t *testing.T) {
 	t.Parallel()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+realnode.StartMany(t, 1)[0].HTTP+"/metrics", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	reply, err := http.DefaultClient.Do(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer reply.Body.Close()
-	served, err := io.ReadAll(reply.Body)
+	served := metricsOf(t, new(http.Client), realnode.Start(t, given(t, t.TempDir(), "127.0.0.1:0")).URL)
 	for _, name := range []string{"process_cpu_seconds_total", "process_open_fds", "go_goroutines", "grapevine_ready"} {
-		if n := strings.Count(string(served), "\n"+name+" "); n != 1 {
-			t.Errorf("%s is served %d times, %v", name, n, err)
+		if n := strings.Count(served, "\n"+name+" "); n != 1 {
+			t.Errorf("%s is served %d times", name, n)
 		}
 	}
 }

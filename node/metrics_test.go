@@ -29,7 +29,7 @@ func exposition(t *testing.T) string {
 	cfg := config.Default(t.TempDir())
 	cfg.TLSCert, cfg.TLSKey = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	cfg.DNS = "127.0.0.1:0"
-	cfg.BackupTo = t.TempDir()
+	cfg.BackupTo, cfg.SecretFile = t.TempDir(), given(t, "", "").SecretFile
 	ready := realnode.Start(t, cfg)
 	trusted := trusting(ca)
 	defer trusted.CloseIdleConnections()
@@ -50,7 +50,8 @@ func exposition(t *testing.T) string {
 		scraped = metricsOf(t, trusted, ready.URL)
 		return strings.Contains(scraped, "\ngrapevine_head_room_ratio{")
 	})
-	return scraped + acmeExposition(t)
+	findings := regexp.MustCompile(`(?m)^.*grapevine_findings.*\n`) // the other node has more
+	return findings.ReplaceAllString(scraped, "") + acmeExposition(t)
 }
 
 func TestServedMetrics(t *testing.T) {

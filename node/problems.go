@@ -14,7 +14,7 @@ import (
 	"grapevine/services/platform/tasks"
 )
 
-// problems returns the health problems of the node's services. They are public, so they name no files, members or
+// problems returns the health problems of the node's services. A monitor sees them, so they name no files, members or
 // errors of outside services.
 func (n *Node) problems(scheduled *backups.Worker) []apitypes.HealthProblem {
 	all := slices.Concat(scheduled.Problems(), n.keeper.Problems(), n.settings.Problems(), n.deps.StartProblems)

@@ -32,8 +32,8 @@ type apiListener struct {
 	handler http.Handler
 	// operatorsAt is the URL of the listener that serves operators; "" means this one.
 	operatorsAt string
-	// unlimited means that it may use the file descriptors that are reserved from clients.
-	unlimited bool
+	// isAdmin means that it is that of --admin. It may use the file descriptors that are reserved from clients.
+	isAdmin bool
 }
 
 // handlerKey is the context key for the handler of a request's apiListener.
@@ -47,12 +47,16 @@ func (n *Node) serve(ctx context.Context, listeners []apiListener, ready config.
 	server.ConnState = limit.track
 	server.BaseContext = func(l net.Listener) context.Context {
 		api := l.(*apiListener)
-		return httpapi.PublicListener(context.WithValue(context.Background(), handlerKey{}, api.handler), api.operatorsAt)
+		ctx := context.WithValue(context.Background(), handlerKey{}, api.handler)
+		if api.isAdmin {
+			return httpapi.AdminListener(ctx)
+		}
+		return httpapi.PublicListener(ctx, api.operatorsAt)
 	}
 	failed := make(chan error, len(listeners))
 	var serving sync.WaitGroup
 	for _, l := range listeners {
-		if !l.unlimited {
+		if !l.isAdmin {
 			l.Listener = &limitingListener{Listener: l.Listener, connectionLimit: limit}
 		}
 		serving.Go(func() { failed <- server.Serve(&l) })

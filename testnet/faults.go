@@ -8,7 +8,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"grapevine/node/client"
 	"grapevine/testnet/internal/cluster"
 )
 
@@ -130,7 +129,7 @@ func status(ctx context.Context, o *options) error {
 	for _, n := range s.Nodes {
 		pid, health := "-", "down"
 		if n.Process.Alive() {
-			pid, health = fmt.Sprint(n.Process.PID), reportedHealth(ctx, n)
+			pid, health = fmt.Sprint(n.Process.PID), reportedHealth(ctx, c, n)
 		}
 		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\n", n.Index, n.URL(), pid, health, cutFrom(s, n), n.ID)
 	}
@@ -138,10 +137,13 @@ func status(ctx context.Context, o *options) error {
 }
 
 // reportedHealth returns the health status that a node reports about itself.
-func reportedHealth(ctx context.Context, n cluster.Node) string {
+func reportedHealth(ctx context.Context, c *cluster.Cluster, n cluster.Node) string {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	api := client.New(n.URL())
+	api, err := c.Operator(n)
+	if err != nil {
+		return err.Error()
+	}
 	defer api.Close()
 	h, err := api.Health(ctx)
 	if err != nil {

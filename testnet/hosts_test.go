@@ -142,7 +142,7 @@ func isolatedNodeScenario(h hosts) error {
 func (h hosts) until(host, code int, want ...string) error {
 	var out []byte
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
-		status := exec.Command(h.binary, "status")
+		status := exec.Command(h.binary, "status", "--secret-file", filepath.Join(h.dir, "1", "secret"))
 		_ = h.Enter(host, func() (err error) { // the exit code is checked instead
 			out, err = status.CombinedOutput()
 			return err

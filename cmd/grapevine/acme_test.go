@@ -142,7 +142,14 @@ func (s *acmeSite) get(c *http.Client, url string) (*http.Response, string) {
 
 func (s *acmeSite) metric(n started, name string) float64 {
 	s.Helper()
-	_, text := s.get(s.ca.Client(""), n.URL+"/metrics")
+	secret, err := findSecret("", n.data)
+	s.check(err)
+	body, err := client.New(n.URL, client.WithToken(secret.MonitorToken())).Metrics(s.Context())
+	s.check(err)
+	defer body.Close()
+	read, err := io.ReadAll(body)
+	s.check(err)
+	text := string(read)
 	found := regexp.MustCompile(`(?m)^` + name + ` (\S+)$`).FindStringSubmatch(text)
 	if found == nil {
 		s.Fatalf("there is no metric %s", name)
@@ -270,7 +277,7 @@ func TestPublicListenersServeClientsButNotOperators(t *testing.T) {
 	for _, path := range []string{"/metrics", "/v1/cluster/members"} {
 		public, _ := s.get(web, publicURL+path)
 		local, _ := s.get(s.ca.Client(""), n.URL+path)
-		if public.StatusCode != http.StatusNotFound || local.StatusCode != http.StatusOK {
+		if public.StatusCode != http.StatusNotFound || local.StatusCode != http.StatusUnauthorized {
 			t.Errorf("%s: %d in public, and %d at --http", path, public.StatusCode, local.StatusCode)
 		}
 	}
@@ -357,7 +364,9 @@ func TestDoctorSaysWhyThereIsNoCertificate(t *testing.T) {
 			t.Errorf("doctor says %q, want %q in it", got, want)
 		}
 	}
-	if got := s.certificateFindings("--node", n.URL); !strings.Contains(got, "failed") || strings.Contains(got, "urn:") {
+	monitor := testenv.Must(findSecret("", n.data)).MonitorToken()
+	got = s.certificateFindings("--node", n.URL, "--token", monitor)
+	if !strings.Contains(got, "failed") || strings.Contains(got, "urn:") {
 		t.Errorf("without the operator token, doctor says %q", got)
 	}
 	s.ca.Route(n.PublicHTTP, n.PublicHTTPS)

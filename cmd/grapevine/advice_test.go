@@ -39,6 +39,9 @@ func whyRejected(parser *kong.Kong, command string) string {
 	if slices.Contains([]string{"status", "show", "locate", "doctor", "peers", "top", "bench", "node", "add"}, verb.Name) {
 		return "" // the token is optional or not used
 	}
+	if verb.Name == "verify" && !verb.Target.FieldByName("Identity").IsZero() {
+		return "" // that key opens the backup
+	}
 	needs := false
 	for _, name := range []string{"Token", "SecretFile", "Data"} {
 		field := verb.Target.FieldByName(name)
@@ -138,11 +141,15 @@ func TestAdviceKeepsClusterAndSecretFlags(t *testing.T) {
 		known string // the secret file of the context
 		want  string
 	}{
-		"nothing":     {want: do},
-		"a node":      {flags: grammar{Node: "u"}, want: "look with `grapevine top --node u`, then `grapevine forget x --secret-file FILE --node u`, or `grapevine leave --node URL`"},
-		"a context":   {flags: grammar{Context: "prod"}, known: "s", want: "look with `grapevine top --context prod`, then `grapevine forget x --context prod`, or `grapevine leave --node URL`"},
-		"a file":      {as: operator{SecretFile: "s"}, known: "t", want: "look with `grapevine top`, then `grapevine forget x --secret-file s`, or `grapevine leave --node URL`"},
-		"a directory": {as: operator{Data: "d"}, want: "look with `grapevine top`, then `grapevine forget x --data d`, or `grapevine leave --node URL`"},
+		"nothing": {want: do},
+		"a node": {flags: grammar{Node: "u"}, want: "look with `grapevine top --node u`, then " +
+			"`grapevine forget x --secret-file FILE --node u`, or `grapevine leave --node URL`"},
+		"a context": {flags: grammar{Context: "prod"}, known: "s", want: "look with `grapevine top --context prod`, " +
+			"then `grapevine forget x --context prod`, or `grapevine leave --node URL`"},
+		"a file": {as: operator{SecretFile: "s"}, known: "t", want: "look with `grapevine top --secret-file s`, then " +
+			"`grapevine forget x --secret-file s`, or `grapevine leave --node URL`"},
+		"a directory": {as: operator{Data: "d"}, want: "look with `grapevine top --data d`, then " +
+			"`grapevine forget x --data d`, or `grapevine leave --node URL`"},
 	} {
 		asked := console{clusterFlags: c.flags.clusterFlags(), secret: c.known, operator: c.as}
 		if got := asked.adaptAdvice(do); got != c.want {

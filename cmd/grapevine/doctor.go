@@ -23,7 +23,7 @@ type doctorVerb struct {
 func (doctorVerb) Help() string {
 	return `Checks what status checks, and also: clock differences, one-way links, slow or nearly full disks,
 missing or expiring certificates, mixed versions, inconsistent zones, addresses and settings, and
-growing backlogs. It also checks for email, backups, a sign-up limit and open metrics; without a
+growing backlogs. It also checks for email, backups and a sign-up limit; without a
 --public-url, these are only advice. If the community federates, it visits that URL as another
 server would.
 It also says in how many days each disk will be full, from its growth in the last week.

@@ -33,7 +33,7 @@ For each write, the output groups the nodes by its state there:
 Text is shown only as its size and a digest; equal digests mean equal text.
 
 The operator token shows everything. With an account's token in --token, the output covers only what
-that account can see; with no token, only public data.`
+that account can see.`
 }
 
 func (v *explainVerb) Run(c *console) error {

@@ -149,7 +149,8 @@ func TestAFullNodeLetsAnotherJoinAndHandsItsDataOver(t *testing.T) {
 	lan.addHost("10.0.0.14", "8g").install("weight: auto", "join-token: "+full.joinToken()).until("curl -fs 127.0.0.1:7400/readyz")
 	full.install("weight: 0")
 	first.until("grapevine status" + packageData)
-	weights := regexp.MustCompile(`"weight": *\d+`).FindAllString(first.output("curl -s 127.0.0.1:7400/v1/cluster/ring"), -1)
+	ring := first.output("grapevine ring -o json" + packageData + " | tr -d ' '")
+	weights := regexp.MustCompile(`"weight": *\d+`).FindAllString(ring, -1)
 	if slices.Sort(weights); strings.Join(weights, " ") != `"weight":0 "weight":16 "weight":8 "weight":8` {
 		t.Errorf("the ring has %v", weights)
 	}
@@ -177,7 +178,8 @@ func TestOldBackupsStayReadableUnderObjectLockAndGoWhenItEnds(t *testing.T) {
 		t.Errorf("deletions have left markers: %s", markers)
 	}
 	s.run(s3api + "delete-object" + object) // as an intruder or the previous release would
-	s.run("grapevine backup verify s3://tea/p/" + name + " && grapevine backup list s3://tea/p | grep 'verified.*" + name + "'")
+	s.run("grapevine backup verify s3://tea/p/" + name + " --data d")
+	s.run("grapevine backup list s3://tea/p | grep 'verified.*" + name + "'")
 
 	s.run(s3api + "put-object-legal-hold --legal-hold Status=OFF" + object + version)
 	s.until(s3api + "list-object-versions --bucket tea > all && ! grep " + name + " all")

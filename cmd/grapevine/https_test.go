@@ -35,7 +35,8 @@ func TestCommandsReachANodeThatServesItsOwnCertificate(t *testing.T) {
 	check(os.WriteFile(filepath.Join(s.dir, "key.pem"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600))
 
 	n := s.start("--data node --tls-cert cert.pem --tls-key key.pem")
-	for _, target := range []string{"--node " + strings.Replace(n.URL, "127.0.0.1", "localhost", 1), "--data node"} {
+	byName := "--secret-file node/secret --node " + strings.Replace(n.URL, "127.0.0.1", "localhost", 1)
+	for _, target := range []string{byName, "--data node"} {
 		s.run("SSL_CERT_FILE=cert.pem grapevine peers " + target)
 		s.run("grapevine peers --ca cert.pem " + target)
 		if out, err := s.try("grapevine peers " + target); err == nil || !strings.Contains(string(out), "unknown authority") {

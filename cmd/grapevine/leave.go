@@ -205,7 +205,7 @@ func (d *leaveWatcher) check(ctx context.Context) (gone bool, err error) {
 	case state == "":
 		return false, &hinted{
 			fmt.Errorf("node %s has stopped, and no other node is reachable from here", d.c.nameOf(d.node)),
-			"run `grapevine ring --node URL` against another node to check that it has left the ring",
+			"run `grapevine ring --node URL --secret-file FILE` against another node to check that it has left the ring",
 		}
 	}
 	return false, &hinted{

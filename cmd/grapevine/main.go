@@ -56,7 +56,7 @@ type grammar struct {
 	Certs      certificateVerbs   `cmd:"" name:"certificate" help:"Renew the TLS certificate early."`
 	Upgrade    upgradeVerbs       `cmd:"" help:"Show or finalize an upgrade."`
 	Secret     secretVerbs        `cmd:"" help:"Show or change the cluster secret."`
-	Token      tokenVerb          `cmd:"" help:"Print the operator token."`
+	Token      tokenVerb          `cmd:"" help:"Print the operator token, or one that only monitors."`
 	Apps       applicationVerbs   `cmd:"" name:"applications" help:"List, create or revoke application keys."`
 	User       userVerbs          `cmd:"" help:"Moderate an account, set its role, or reset its password."`
 	Report     reportVerbs        `cmd:"" help:"List and resolve reports, or read the audit log."`
@@ -274,7 +274,7 @@ func (c *console) withAdvice(err error) error {
 			do = "finish the upgrade; `grapevine status` says what it waits for"
 		case p.RetryAfter > 0:
 			do = "try again in a moment, or try another node with --node URL"
-		case p.Detail == social.ErrMembersOnly.Error():
+		case p.Detail == social.ErrMembersOnly.Error(), p.Code == social.CodeUnauthenticated:
 			do = noSecret
 		case p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden:
 			do = "pass this cluster's secret with --secret-file FILE"

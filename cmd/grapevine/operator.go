@@ -11,6 +11,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/services/integrations/changes"
+	"grapevine/services/platform/secrets"
 )
 
 // operator has the flags that supply the operator token or its source. It is embedded by verbs that
@@ -28,7 +29,7 @@ func (o operator) flags() operator { return o }
 const noSecret = "pass the cluster secret with --secret-file FILE, or the data directory of a node with --data DIR"
 
 // withToken returns a console that sends the operator token if one is configured, and reports
-// whether it does. It is for verbs that show more to the operator. If only the context names a
+// whether it does. It is for verbs that show more to the operator than to a monitor. If only the context names a
 // secret file, that file may be missing.
 func (o operator) withToken(c *console) (within *console, operates bool, err error) {
 	api, err := o.client(c)
@@ -43,11 +44,10 @@ func (o operator) withToken(c *console) (within *console, operates bool, err err
 	}
 	as := *c
 	as.client = api
-	return &as, true, nil
+	return &as, !strings.HasPrefix(o.Token, secrets.MonitorPrefix), nil
 }
 
-// withOptionalToken is like withToken for verbs that anyone may use: a missing secret is not an
-// error. A node with --admin reveals that address only to operators.
+// withOptionalToken is like withToken, but a secret that cannot be read is not an error.
 func (o operator) withOptionalToken(c *console) *console {
 	if as, _, err := o.withToken(c); err == nil {
 		return as
@@ -81,7 +81,8 @@ type tokenVerb struct {
 	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine, whose secret is used."`
 	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret."`
 
-	Application string `placeholder:"NAME" help:"Print a key for this application instead, which gives access only to the change feed."`
+	Monitor     bool   `env:"-" xor:"kind" help:"Print the monitoring token instead, which only reads the metrics and the state of the cluster."`
+	Application string `xor:"kind" placeholder:"NAME" help:"Print a key for this application instead, which gives access only to the change feed."`
 	keyReach    `embed:""`
 	Days        int `default:"365" help:"How long the key is valid. (${default})"`
 }
@@ -94,6 +95,11 @@ API and the console.
   grapevine token --data /var/lib/grapevine
   curl -X POST -H "Authorization: Bearer $(grapevine token --secret-file secret)" \
       http://127.0.0.1:7400/v1/cluster/repair
+
+Give Prometheus the monitoring token instead. It also works for status, top, peers and ring. A
+rotation of the secret ends both tokens.
+
+  grapevine token --monitor --data /var/lib/grapevine
 
 For a program that only reads the change feed, create an application key instead. This works
 offline; grapevine applications lists the key after its first use, and can revoke it.
@@ -111,6 +117,9 @@ func (v *tokenVerb) Run(c *console) error {
 		return &hinted{err, noSecret}
 	}
 	token := secret.OperatorToken()
+	if v.Monitor {
+		token = secret.MonitorToken()
+	}
 	if v.Application != "" {
 		if token, err = v.key(secret); err != nil {
 			return usage{fmt.Errorf("--application: %w", err)}

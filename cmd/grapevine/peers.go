@@ -17,8 +17,8 @@ func (peersVerb) Help() string {
 	return `The node that answers is marked with *. With the operator token, RTT is the round-trip time from it to
 each other node, and CLOCK is how far the other's clock is ahead of its own.
 
-  grapevine peers --node http://10.0.0.7:7400
-  grapevine peers --secret-file secret
+  grapevine peers --data /var/lib/grapevine
+  grapevine peers --node http://10.0.0.7:7400 --secret-file secret
   grapevine peers -o json | jq -r '.[] | select(.alive | not) | .id'`
 }
 
@@ -79,7 +79,7 @@ func nodeName(m client.Member) string {
 // know the name.
 func (c *console) nameOf(id string) string {
 	if c.names == nil && c.client != nil {
-		members, _ := c.client.Members(c.ctx) // on error, fall back to short ids
+		members, _ := c.operator.withOptionalToken(c).client.Members(c.ctx) // on error, fall back to short ids
 		c.cacheNames(members)
 	}
 	return cmp.Or(c.names[id], short(id))

@@ -46,7 +46,6 @@ var codesOfProblems = map[string]finding.Code{
 	"there are no scheduled backups":            finding.NoBackups,
 	"scheduled backups are not encrypted":       finding.BackupsUnencrypted,
 	"there is no sign-up limit":                 finding.NoSignUpLimit,
-	"are open to everyone":                      finding.MetricsPublic,
 	"the TLS proxy is not trusted":              finding.ProxyUntrusted,
 	"is not HTTPS":                              finding.NoHTTPS,
 	"links depend on the node":                  finding.PublicURLsDiffer,

@@ -121,9 +121,9 @@ func TestAMailServerThatRefusesEverythingIsReportedInEveryViewUntilItWorks(t *te
 					var admins client.AdminOverview
 					s.Expect(http.StatusOK, 3, simcluster.TheOperator(), "GET", "/v1/moderation/overview", nil, &admins)
 					s.Equal("degraded [mail_failing] 1", admins.Status, admins.Problems, s.findings("mail_failing"))
-					public := s.Ask(2, "", "GET", "/v1/cluster/status").Body.String()
+					public := s.Ask(2, simcluster.TheMonitor().Session.Token, "GET", "/v1/cluster/status").Body.String()
 					if !strings.Contains(public, "mail_failing") || strings.Contains(public, "you are listed") {
-						s.T.Errorf("anybody sees %s", public)
+						s.T.Errorf("a monitor sees %s", public)
 					}
 					server.refusal.Store(nil)
 					if step == "DATA" || step == endOfData { // a probe sends no message, so it cannot tell

@@ -34,7 +34,8 @@ func writeMetrics(t *testing.T, page *markdown) {
 	if runtime.GOOS != "linux" {
 		t.Skip("some metrics exist only on Linux")
 	}
-	page.paragraph("Each node serves these at `/metrics`, beside the usual `go_` and `process_` metrics. Names that end in `_total` are counters;\n" +
+	page.paragraph("Each node serves these at `/metrics`, [to a monitor](../operating.md#monitor), " +
+		"beside the usual `go_` and `process_` metrics. Names that end in `_total` are counters;\n" +
 		"the others are gauges or histograms. A metric is absent while its feature is off and, if it has labels, may be until its first event.")
 	registries, descs := registriesOfAllFeatures(t), make(chan *prometheus.Desc)
 	go func() {

@@ -101,7 +101,7 @@ func otherNodes(ctx context.Context, api *client.Client) (others []*client.Clien
 	defer cancel()
 	members, err := api.Members(ctx)
 	if err != nil {
-		return nil // the feed request will report the error
+		return nil // an application key may not list them, and the feed request reports other errors
 	}
 	for _, m := range members {
 		if at := client.URL(m.HTTP); !m.Self && m.Alive && m.HTTP != "" && (client.OnLoopback(api.Base()) || !client.OnLoopback(at)) {

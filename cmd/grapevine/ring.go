@@ -36,7 +36,13 @@ that takes effect once the new owners have their data.
   grapevine ring -o json | jq '.members[] | select(.state != "gone")'`
 }
 
-func (v *ringVerb) Run(c *console) error { return v.run(v.withOptionalToken(c), showRing) }
+func (v *ringVerb) Run(c *console) error {
+	c, _, err := v.withToken(c)
+	if err != nil {
+		return err
+	}
+	return v.run(c, showRing)
+}
 
 func showRing(c *console) error {
 	r, err := c.client.Ring(c.ctx)
@@ -300,7 +306,10 @@ is stored, use grapevine explain.
 }
 
 func (v *locateVerb) Run(c *console) error {
-	c = v.withOptionalToken(c)
+	c, _, err := v.withToken(c)
+	if err != nil {
+		return err
+	}
 	l, err := c.client.Locate(c.ctx, v.Key)
 	if err != nil {
 		return c.withAdvice(err)

@@ -70,7 +70,7 @@ func TestARevokedNodeStopsServingForGood(t *testing.T) {
 	for _, path := range []string{"/readyz", "/", "/@ada", "/v1/timelines/public", "/api/v1/instance", "/ap/inbox -d {}"} {
 		s.refuses("curl -fsS "+running.URL+path, "503")
 	}
-	s.run("curl -fsS " + running.URL + "/metrics")
+	s.run(`curl -fsS -H "Authorization: Bearer $(grapevine token --monitor --data running)" ` + running.URL + "/metrics")
 	for _, verb := range []string{"status", "doctor", "secret rotate", "forget web-1 --revoke"} {
 		s.refuses("grapevine "+verb+" --data running", "was revoked")
 	}

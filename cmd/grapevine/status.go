@@ -19,9 +19,11 @@ type statusVerb struct {
 
 // Help implements kong.HelpProvider.
 func (statusVerb) Help() string {
-	return `Exit code 0 means that the cluster is healthy.
+	return `Exit code 0 means that the cluster is healthy. Like the other commands that show the cluster, it needs
+the secret, the operator token or the monitoring token, except at a node's --admin address.
 
-  grapevine status --node http://10.0.0.7:7400
+  grapevine status --data /var/lib/grapevine
+  grapevine status --node http://10.0.0.7:7400 --secret-file secret
   grapevine status --watch
   grapevine status -o json | jq .safe_to_restart_next
 
@@ -40,8 +42,11 @@ The columns, with ? for what a node that does not answer cannot say:
 
 // Run fails if there is a problem.
 func (v *statusVerb) Run(c *console) error {
-	as := v.withOptionalToken(c)
-	return v.run(as, func(within *console) error { return v.once(within, as != c) })
+	c, operates, err := v.withToken(c)
+	if err != nil {
+		return err
+	}
+	return v.run(c, func(c *console) error { return v.once(c, operates) })
 }
 
 func (v *statusVerb) once(c *console, operates bool) error {
@@ -80,7 +85,7 @@ func (v *statusVerb) once(c *console, operates bool) error {
 func (v *statusVerb) addDetails(c *console, r *statusReport) {
 	detailed, err := fetchOverview(c, v.Timeout, true)
 	if err != nil {
-		return // status needs no valid token
+		return // the verdict stands without them
 	}
 	r.Advice = detailed.Advice
 	for i, p := range r.Problems {

@@ -43,7 +43,7 @@ func (v *topVerb) Run(c *console) error {
 		return err
 	}
 	if !operates {
-		every = max(every, time.Second) // public responses are cached for this long
+		every = max(every, time.Second) // a monitor's responses are cached for this long
 	}
 	before, err := loads(c, every, operates)
 	if err != nil {

@@ -27,7 +27,11 @@ func (upgradeVerb) Help() string {
 }
 
 func (v *upgradeVerb) Run(c *console) error {
-	u, err := fetchUpgrade(v.withOptionalToken(c))
+	c, _, err := v.withToken(c)
+	if err != nil {
+		return err
+	}
+	u, err := fetchUpgrade(c)
 	if err != nil {
 		return err
 	}

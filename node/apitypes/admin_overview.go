@@ -8,7 +8,7 @@ type AdminOverview struct {
 	Nodes      int       `json:"nodes"`
 	Responding int       `json:"responding"`
 	LastBackup time.Time `json:"last_backup,omitzero" doc:"When the newest verified scheduled backup began."`
-	Lacks      []string  `json:"lacks" nullable:"false" enum:"https,email,backups,backup_encryption,sign_up_limit,ffmpeg,private_metrics,trusted_proxy,disk_space,certificate" doc:"What the operator should provide. grapevine doctor says how."`
+	Lacks      []string  `json:"lacks" nullable:"false" enum:"https,email,backups,backup_encryption,sign_up_limit,ffmpeg,trusted_proxy,disk_space,certificate" doc:"What the operator should provide. grapevine doctor says how."`
 	Problems   []string  `json:"problems,omitempty" doc:"The codes of the findings that make the status other than ok."`
 
 	Members int            `json:"members"`

@@ -16,7 +16,8 @@ import (
 const (
 	HeaderSession     = "Grapevine-Session" // session token, to read your own writes on any node
 	HeaderCopies      = "Grapevine-Copies"  // durable copies of a write when it was acknowledged
-	HeaderHome        = "Grapevine-Home"    // the URL, or else the short ID, of the account's home node
+	HeaderHome        = "Grapevine-Home"    // the short ID of the account's home node
+	HeaderNode        = "Grapevine-Node"    // with HeaderHome: the short ID of the node that was asked
 	HeaderIdempotency = "Idempotency-Key"   // makes a retried POST safe
 	HeaderRequestID   = "X-Request-Id"      // identifies a request in the node's log
 	HeaderAdmin       = "Grapevine-Admin"   // the URL of the node's --admin, sent to operators

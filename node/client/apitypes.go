@@ -146,6 +146,7 @@ const (
 	HeaderSession     = apitypes.HeaderSession
 	HeaderCopies      = apitypes.HeaderCopies
 	HeaderHome        = apitypes.HeaderHome
+	HeaderNode        = apitypes.HeaderNode
 	HeaderIdempotency = apitypes.HeaderIdempotency
 	HeaderRequestID   = apitypes.HeaderRequestID
 	HeaderAdmin       = apitypes.HeaderAdmin

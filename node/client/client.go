@@ -9,7 +9,6 @@ package client
 import (
 	"context"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"sync"
@@ -27,11 +26,11 @@ type Client struct {
 	durability  string
 	consistency string
 	session     *session
-	nodes       map[string]*url.URL // see WithNodes; not changed
-	home        *home               // of the token
-	admin       string              // see WithAdmin
-	admins      *admins             // shared like the connections
-	waitNotice  func(why error)     // see WithWaitNotice; may be nil
+	nodes       *nodes          // see WithNodes; may be nil
+	home        *home           // of the token
+	admin       string          // see WithAdmin
+	admins      *admins         // shared like the connections
+	waitNotice  func(why error) // see WithWaitNotice; may be nil
 }
 
 // session is shared by the clients that With derives from one another.

@@ -3,10 +3,11 @@ package client
 import (
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
-	"strings"
+	"slices"
 	"sync"
 	"time"
 )
@@ -14,21 +15,54 @@ import (
 // homePause is how long a client avoids a home node that has failed.
 const homePause = time.Minute
 
-// WithNodes gives the URLs of further nodes that may receive the token, such as those of Members. The
-// client sends an account's calls to its home node if that is one of them, because its caches have
-// the account's data. After a failure there, it returns to its own node for a minute. Uploads,
-// downloads, streams and cluster operations always use its own node.
+// WithNodes gives the URLs of further nodes that may receive the token. The client sends an account's calls to its
+// home node if that is one of them, because its caches have the account's data. After a failure there, it returns
+// to its own node for a minute. Uploads, downloads, streams and cluster operations always use its own node.
 //
 // The home node is learned from replies, so keep the client that WithToken derives.
 func WithNodes(urls ...string) Option {
-	nodes := map[string]*url.URL{}
+	given := &nodes{named: map[string]*url.URL{}}
 	for _, text := range urls {
-		text = strings.TrimRight(text, "/")
 		if u, err := url.Parse(text); err == nil && u.Host != "" {
-			nodes[text] = u
+			given.unnamed = append(given.unnamed, u)
 		}
 	}
-	return func(c *Client) { c.nodes = nodes }
+	return func(c *Client) { c.nodes = given }
+}
+
+// nodes are those of WithNodes. Replies name nodes only by their IDs, so the client learns which node has which ID.
+type nodes struct {
+	mu      sync.Mutex
+	named   map[string]*url.URL // by short ID
+	unnamed []*url.URL          // the one to try next comes first
+}
+
+// find returns the node with an ID, or nil. If that is unknown, a read goes to a node that may have it.
+func (n *nodes) find(id string, isRead bool) *url.URL {
+	if n == nil {
+		return nil
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.named[id] != nil || !isRead || len(n.unnamed) == 0 {
+		return n.named[id]
+	}
+	next := n.unnamed[0]
+	n.unnamed = append(n.unnamed[1:], next)
+	return next
+}
+
+// learn records the ID that a node has given in a reply.
+func (n *nodes) learn(node *url.URL, resp *http.Response) {
+	id := resp.Header.Get(HeaderNode)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if id == "" || n.named[id] == node {
+		return
+	}
+	maps.DeleteFunc(n.named, func(_ string, u *url.URL) bool { return u == node })
+	n.named[id] = node
+	n.unnamed = slices.DeleteFunc(n.unnamed, func(u *url.URL) bool { return u == node })
 }
 
 // home is what is known of the home node of one token.
@@ -66,15 +100,18 @@ func (h *home) fail() {
 // own node, and so does a write that has not been sent.
 func (c *Client) sendHome(req *http.Request) (*http.Response, error) {
 	name := c.home.get()
-	if name == "" || name == c.base || IsForOperators(req.URL.Path) {
+	if name == "" || IsForOperators(req.URL.Path) {
 		return c.send(c.http, req)
 	}
-	node := c.nodes[name]
+	node := c.nodes.find(name, req.Method == http.MethodGet)
 	if node == nil {
 		req.Header.Set(HeaderHome, name) // for a proxy to route by
 		return c.send(c.http, req)
 	}
 	resp, err := c.http.Do(withAddress(req, node))
+	if err == nil {
+		c.nodes.learn(node, resp)
+	}
 	if err == nil && resp.StatusCode < 500 || errors.Is(err, context.Canceled) {
 		return resp, err
 	}

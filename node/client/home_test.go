@@ -21,7 +21,8 @@ type fakeNodes struct {
 
 func (f *fakeNodes) RoundTrip(r *http.Request) (*http.Response, error) {
 	f.asked = append(f.asked, strings.TrimSpace(r.URL.Host+" "+r.Header.Get(HeaderHome)))
-	resp := &http.Response{StatusCode: http.StatusOK, Header: http.Header{HeaderHome: {f.home}}, Body: io.NopCloser(strings.NewReader("{}"))}
+	header := http.Header{HeaderHome: {f.home}, HeaderNode: {r.URL.Host + "-id"}}
+	resp := &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(strings.NewReader("{}"))}
 	if r.URL.Host == "home" && f.fail != nil {
 		return nil, f.fail
 	} else if r.URL.Host == "home" && f.status != 0 {
@@ -47,19 +48,31 @@ func (f *fakeNodes) expect(t *testing.T, c *Client, line, want string) {
 
 func TestTokenGoesToItsHomeNodeOnlyIfThatNodeWasGiven(t *testing.T) {
 	t.Parallel()
-	f := &fakeNodes{home: "http://home"}
+	f := &fakeNodes{home: "home-id"}
 	c := f.client()
 	f.expect(t, c, "GET /v1/a", "[first] true")
 	f.expect(t, c, "GET /v1/a", "[home] true")
 	f.expect(t, c.With(WithDurability("2")), "POST /v1/a", "[home] true")
 	f.expect(t, c, "GET /v1/cluster/ring", "[first] true")
-	f.expect(t, c.At("http://other"), "GET /v1/a", "[other http://home] true")
+	f.expect(t, c.At("http://other"), "GET /v1/a", "[other home-id] true")
 	f.expect(t, c.With(WithToken("bob")), "GET /v1/a", "[first] true")
 	for _, f.home = range []string{"http://unknown", "https://home", "k3x9k3x9"} {
 		f.expect(t, c.With(WithToken("bob")), "GET /v1/a", "[first] true")
 		c.call(t.Context(), "GET", "/v1/a", nil, nil)
 		f.expect(t, c, "GET /v1/a", "[first "+f.home+"] true")
 	}
+}
+
+func TestReadsFindOutWhichOfTheGivenNodesIsTheHomeNode(t *testing.T) {
+	t.Parallel()
+	f := &fakeNodes{home: "home-id"}
+	c := f.client().With(WithNodes("http://second", "http://home", "http://third"))
+	f.expect(t, c, "GET /v1/a", "[first] true")
+	f.expect(t, c, "POST /v1/a", "[first home-id] true")
+	f.expect(t, c, "GET /v1/a", "[second] true")
+	f.expect(t, c, "GET /v1/a", "[home] true")
+	f.expect(t, c, "POST /v1/a", "[home] true")
+	f.expect(t, c, "GET /v1/a", "[home] true")
 }
 
 func TestFailedHomeNodeIsAvoidedAndNoWriteIsSentTwice(t *testing.T) {
@@ -76,9 +89,13 @@ func TestFailedHomeNodeIsAvoidedAndNoWriteIsSentTwice(t *testing.T) {
 			{fakeNodes{status: 503}, "POST", "[home] false"},
 		} {
 			f := &test.nodes
-			f.home = "http://home"
+			f.home = "home-id"
 			c := f.client()
+			fail, status := f.fail, f.status
+			f.fail, f.status = nil, 0
 			f.expect(t, c, "GET /v1/a", "[first] true")
+			f.expect(t, c, "GET /v1/a", "[home] true")
+			f.fail, f.status = fail, status
 			f.expect(t, c, test.method+" /v1/a", test.want)
 			f.fail, f.status = nil, 0
 			f.expect(t, c, "GET /v1/a", "[first] true")

@@ -28,7 +28,7 @@ func (c *Client) Explain(ctx context.Context, id string) (out Explanation, err e
 }
 
 // Metrics returns the node's metrics in the text format of Prometheus. The caller closes
-// the reader.
+// the reader. It needs a token as Status does.
 func (c *Client) Metrics(ctx context.Context) (io.ReadCloser, error) {
 	resp, err := c.open(ctx, "GET", "/metrics", nil)
 	if err != nil {
@@ -37,7 +37,7 @@ func (c *Client) Metrics(ctx context.Context) (io.ReadCloser, error) {
 	return resp.Body, nil
 }
 
-// Health returns the node's report on itself.
+// Health returns the node's report on itself. It needs a token as Status does.
 func (c *Client) Health(ctx context.Context) (out Health, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/health", nil, &out)
 }
@@ -72,7 +72,7 @@ func (c *Client) Overview(ctx context.Context, partitions, digest bool) (out Ove
 }
 
 // Status makes the node gather the reports of all nodes, without the operator-only parts: links,
-// settings, hot keys, and partition contents. It needs no token.
+// settings, hot keys, and partition contents. It needs the monitoring token or the operator's.
 func (c *Client) Status(ctx context.Context) (out Overview, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/status", nil, &out)
 }

@@ -20,7 +20,7 @@ type Config struct {
 	Data   string `name:"data" placeholder:"DIR" help:"Directory for the node's data. It is created if missing. With --join-token it defaults to grapevine-data."`
 	Name   string `name:"name" placeholder:"NAME" help:"Name of this node. Defaults to the host name."`
 	HTTP   string `name:"http" default:"127.0.0.1:7400" placeholder:"HOST:PORT" help:"Address of the HTTP API. It is not encrypted unless --tls-cert is set: without that, keep it on loopback or behind a TLS proxy."`
-	Admin  string `name:"admin" placeholder:"HOST:PORT" help:"Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then served only there: /v1/cluster, /metrics, /debug and the web app's cluster page. Set it if --http is publicly reachable. By default --http serves everything."`
+	Admin  string `name:"admin" placeholder:"HOST:PORT" help:"Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then served only there: /v1/cluster, /metrics, /debug and the web app's cluster page. Whoever reaches it reads the metrics and the state of the nodes without a token, so keep it private. By default --http serves everything, to those who have a token."`
 	P2P    string `name:"p2p" default:"0.0.0.0:7401" placeholder:"HOST:PORT" help:"Address for data between nodes, encrypted. 0.0.0.0 means all addresses, IPv4 and IPv6."`
 	Gossip string `name:"gossip" default:"0.0.0.0:7402" placeholder:"HOST:PORT" help:"Address for failure detection between nodes, TCP and UDP, encrypted."`
 

@@ -31,12 +31,13 @@ func TestForwardedReadHasTheRepliesOfALocalOne(t *testing.T) {
 				}
 			}
 			reply.Header().Del("Content-Length") // net/http adds it to a short local reply
+			reply.Header().Del(client.HeaderNode)
 			return reply, hops
 		}
 		first, _ := get(owners[0], "/v1/timelines/home", "")
 		get(other, "/v1/timelines/home", "") // fills its cache
 		home := first.Header().Get(client.HeaderHome)
-		if !strings.HasPrefix(home, "http://node-") {
+		if !strings.HasPrefix(home, "node-") {
 			w.T.Errorf("the home node is %q", home)
 		}
 		for _, test := range []struct {

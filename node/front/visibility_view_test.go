@@ -59,6 +59,7 @@ func (v *viewing) ask(op *apiOperation, question string, q request) *httptest.Re
 	header := w.Header().Clone()
 	header.Del("Content-Length")
 	header.Del("Grapevine-Home") // it depends on the size of the cluster
+	header.Del("Grapevine-Node") // it comes with that
 	header.Del("ETag")           // derived from the body
 	if op.method != "GET" {
 		header.Del("Grapevine-Session") // it names the write

@@ -38,10 +38,10 @@ var openOperations = []string{
 	"POST /v1/passkeys/challenges", "POST /v1/passkeys/tickets", "POST /v1/sso/flows", "POST /v1/sso/tickets", "POST /v1/sso/accounts", "POST /v1/sso/links",
 	"POST /v1/password-resets", "POST /v1/password-resets/{code}", "POST /v1/email-confirmations/{code}",
 	"POST /v1/unconfirmed/email",
-	"GET /healthz", "GET /readyz", "GET /metrics", "GET /docs", "GET /openapi.json",
+	"GET /healthz", "GET /readyz", "GET /docs", "GET /openapi.json",
 }
 
-const publicTimeline = "/v1/timelines/public"
+const publicTimeline, needsNoData = "/v1/timelines/public", "/api/v1/instance/peers"
 
 // bareURL matches a media URL without a signature in JSON.
 var bareURL = regexp.MustCompile(`/v1/media/\w{26}/(original|preview|video)"`)
@@ -296,7 +296,6 @@ func settingOwners(w *simcluster.Simulation) (owners, others []int) {
 func TestARestartedNodeFailsClosedUnlessItRemembersOrIsTold(t *testing.T) {
 	for _, membersOnly := range []bool{false, true} {
 		t.Run(fmt.Sprint("members-only=", membersOnly), func(t *testing.T) {
-			const needsNoData = "/api/v1/instance/peers"
 			dir := t.TempDir()
 			withConfigured(t, func(_ *config.Config, deps *node.Deps) {
 				deps.AccessFile = filepath.Join(dir, string(deps.Transport.Self()))
@@ -332,7 +331,7 @@ func TestARestartedNodeFailsClosedUnlessItRemembersOrIsTold(t *testing.T) {
 						w.T.Errorf("%s says %s", path, body)
 					}
 				}
-				answers(w, 200, 0, "", "/v1/cluster/members")
+				answers(w, 200, 0, simcluster.TheMonitor().Session.Token, "/v1/cluster/members")
 				for _, i := range owners {
 					w.Start(i)
 				}
@@ -387,16 +386,16 @@ func TestAnUnreachableAccountIsNoMemberOfAMembersOnlyCommunity(t *testing.T) {
 		setMembersOnly(w, 0, true)
 		w.Net.Partition([]p2p.NodeID{w.Nodes[0].Name}, []p2p.NodeID{w.Nodes[1].Name, w.Nodes[2].Name, w.Nodes[3].Name, w.Nodes[4].Name})
 		w.Settle()
-		answers(w, 503, 0, applicant, "/v1/cluster/members")
+		answers(w, 503, 0, applicant, needsNoData)
 	})
 }
 
 func TestVisitorsOfAPublicCommunityCostOneReadASecond(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
-		calls := func(requests int, token string) (n int64) {
+		calls := func(requests int, path string) (n int64) {
 			w.Net.ResetTraffic()
 			for range requests {
-				answers(w, 200, 0, token, "/v1/cluster/ring")
+				answers(w, 200, 0, "", path)
 				time.Sleep(4 * time.Second / time.Duration(requests))
 			}
 			for flow, sent := range w.Net.Traffic() {
@@ -406,7 +405,7 @@ func TestVisitorsOfAPublicCommunityCostOneReadASecond(t *testing.T) {
 			}
 			return n
 		}
-		if idle, busy := calls(400, w.Tokens[simcluster.Operator]), calls(400, ""); busy <= idle || busy > idle+5 {
+		if idle, busy := calls(400, "/healthz"), calls(400, needsNoData); busy <= idle || busy > idle+5 {
 			w.T.Errorf("in four seconds, visitors raise the reads from %d to %d: %v", idle, busy, w.Net.Traffic())
 		}
 	})

@@ -6,6 +6,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
+	"grapevine/services/social"
 )
 
 type adminKey struct{}
@@ -14,6 +15,32 @@ type adminKey struct{}
 // listener serves those, at the URL admin. If admin is "", this listener serves them after all.
 func PublicListener(ctx context.Context, admin string) context.Context {
 	return context.WithValue(ctx, adminKey{}, admin)
+}
+
+type trustedKey struct{}
+
+// AdminListener returns the base context of the listener of --admin. Whoever reaches it may monitor the cluster.
+func AdminListener(ctx context.Context) context.Context {
+	return context.WithValue(ctx, trustedKey{}, true)
+}
+
+// hasMonitorToken reports whether the request has the monitoring token, or the operator's.
+func (x *exchange) hasMonitorToken() bool {
+	token, _ := x.Token() // without one it is "", which is no token
+	return x.IsOperator() || x.api.Secrets.IsMonitorToken(token)
+}
+
+// checkMonitor fails unless the request may read the metrics, and the state and addresses of the nodes.
+func (x *exchange) checkMonitor() error {
+	if x.r.Context().Value(trustedKey{}) != nil || x.hasMonitorToken() {
+		return nil
+	}
+	err := gateway.NewError(gateway.Unauthorized, "Authorization", "needs the monitoring token or the operator "+
+		"token of this cluster; `grapevine token --monitor --secret-file FILE` prints the former")
+	if x.HasCredentials() {
+		return err.WithCode(social.CodeTokenInvalid)
+	}
+	return err
 }
 
 // adminOf returns the URL of the admin listener, or "" if the request's own listener serves
@@ -26,13 +53,13 @@ func adminOf(ctx context.Context) string {
 var adminOnly = gateway.Class{Status: http.StatusNotFound, Name: apitypes.KindAdminOnly, Title: "Served at another address"}
 
 // checkListener rejects a request that only the admin listener serves. That listener's address is
-// revealed only to operators.
+// revealed only to operators and their monitoring.
 func (x *exchange) checkListener() error {
 	admin := adminOf(x.r.Context())
 	if admin == "" || !apitypes.IsForOperators(x.r.URL.Path) {
 		return nil
 	}
-	if !x.IsOperator() {
+	if !x.hasMonitorToken() {
 		return gateway.NewError(adminOnly, "", "this endpoint is served only at the node's --admin address or, if it has none, at its --http address")
 	}
 	e := gateway.NewError(adminOnly, "", "this endpoint is served only at "+admin)

@@ -4,10 +4,12 @@ import (
 	"context"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
 	"grapevine/node/client"
+	"grapevine/services/platform/secrets"
 )
 
 const adminURL = "http://10.0.0.7:7403"
@@ -58,9 +60,44 @@ func TestPublicReadinessNamesNoOtherNodes(t *testing.T) {
 	a, w := newAPI(t, nil)
 	w.whyNot = []string{"node abcd1234 is down"}
 	for target, status := range map[string]int{"/readyz": http.StatusOK, "/readyz?for=restart": http.StatusServiceUnavailable} {
-		rec := sendPublic(a, "GET", target)
+		rec := send(a, "GET", target, "")
 		if got := readinessOf(t, rec); rec.Code != status || !got.Ready || got.SafeToRestartNext || strings.Contains(rec.Body.String(), "abcd1234") {
 			t.Errorf("%s: %d %s", target, rec.Code, rec.Body)
 		}
+	}
+}
+
+func TestTheClusterIsShownOnlyToTheOperatorAMonitorAndAtTheAdminListener(t *testing.T) {
+	t.Parallel()
+	a, _ := newAPI(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
+	var monitored []string
+	for pattern := range a.declared {
+		method, path, _ := strings.Cut(pattern, " ")
+		if !client.IsForOperators(path) {
+			continue
+		}
+		isServed := func(ctx context.Context, token string) bool {
+			r := httptest.NewRequestWithContext(ctx, method, target(path, aliceID)+"?key=x", nil)
+			if token != "" {
+				r.Header.Set("Authorization", "Bearer "+token)
+			}
+			rec := httptest.NewRecorder()
+			a.ServeHTTP(rec, r)
+			return rec.Code != http.StatusUnauthorized
+		}
+		ctx, explains := t.Context(), strings.Contains(path, "/explain/")
+		if isServed(ctx, "") || isServed(ctx, secrets.Secret{2}.MonitorToken()) || isServed(ctx, aliceToken) != explains {
+			t.Errorf("%s is served to a visitor, a member or another cluster's monitor", pattern)
+		}
+		if isServed(ctx, monitorToken) != isServed(AdminListener(ctx), "") {
+			t.Errorf("%s treats a monitor and the admin listener differently", pattern)
+		}
+		if isServed(ctx, monitorToken) {
+			monitored = append(monitored, strings.TrimPrefix(pattern, "GET /v1/cluster/"))
+		}
+	}
+	slices.Sort(monitored)
+	if got := strings.Join(monitored, " "); got != "GET /metrics health load locate members partitions plan ring status" {
+		t.Errorf("a monitor gets %s", got)
 	}
 }

@@ -23,6 +23,7 @@ const (
 	accountOrOperator               // like account, but the operator token acts as social.Operators
 	worker                          // like account, but also accepts a worker token for its queue
 	operator                        // needs the operator token
+	monitor                         // like operator, but also accepts the monitoring token, or the admin listener
 	application                     // like operator, but also accepts an application key
 	applicationOnly                 // needs an application key
 )
@@ -67,6 +68,9 @@ func (x *exchange) identify(need access, scope social.Scope) error {
 func (x *exchange) authorize(need access) error {
 	if !x.HasCredentials() && (need == visitor || need == visitorOrOperator) {
 		return nil
+	}
+	if need == monitor {
+		return x.checkMonitor()
 	}
 	token, err := x.Token()
 	switch {

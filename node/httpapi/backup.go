@@ -92,12 +92,7 @@ func (a *api) stream(d declaration, h func(*exchange) error, op huma.Operation) 
 	rt := d.with()
 	documentScope(&op, rt)
 	describe(&op, rt)
-	problem := &huma.MediaType{Schema: a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[apitypes.Problem](), true, "")}
-	for _, status := range append(op.Errors, usualErrors(&op, rt, op.RequestBody != nil)...) {
-		op.Responses[strconv.Itoa(status)] = &huma.Response{
-			Description: http.StatusText(status), Content: map[string]*huma.MediaType{problemJSON: problem},
-		}
-	}
+	a.documentErrors(&op, append(op.Errors, usualErrors(&op, rt, op.RequestBody != nil)...)...)
 	a.huma.OpenAPI().AddOperation(&op)
 	a.handle(op.Method+" "+op.Path, rt, func(_ http.ResponseWriter, r *http.Request) {
 		x := exchangeOf(r.Context())
@@ -108,6 +103,16 @@ func (a *api) stream(d declaration, h func(*exchange) error, op huma.Operation) 
 		normalizeQuery(r.URL, op.Parameters)
 		a.endStream(x, h(x))
 	})
+}
+
+// documentErrors adds error replies to an operation that bypasses huma.
+func (a *api) documentErrors(op *huma.Operation, statuses ...int) {
+	schema := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[apitypes.Problem](), true, "")
+	for _, status := range statuses {
+		op.Responses[strconv.Itoa(status)] = &huma.Response{
+			Description: http.StatusText(status), Content: map[string]*huma.MediaType{problemJSON: {Schema: schema}},
+		}
+	}
 }
 
 // endStream handles the result of writing a reply.

@@ -17,11 +17,8 @@ type (
 	locateReply struct{ Body apitypes.Locate }
 )
 
-// optionalOperator is the security requirement of public operations that show more to operators.
-// Visitors get at most per-node totals about the data, because the statistics of one partition
-// reflect the actions of a few people.
-var optionalOperator = []map[string][]string{{}, {"operator": {}}}
-
+// outlinePartition returns what a monitor sees of a partition. It gets at most per-node totals about the data,
+// because the statistics of one partition reflect the actions of a few people.
 func outlinePartition(p apitypes.Partition) apitypes.Partition {
 	p.Vector, p.Digest, p.Rows, p.Bytes = "", "", 0, 0
 	p.Log, p.WaitsFor, p.Hint = 0, []string{}, false
@@ -39,23 +36,22 @@ func outlineTransfer(t apitypes.Transfer) apitypes.Transfer {
 
 func (a *api) clusterRoutes() {
 	tags := []string{"cluster"}
-	register(a, anyone.with(diagnostic), huma.Operation{
+	register(a, monitor, huma.Operation{
 		OperationID: "list-members", Method: http.MethodGet, Path: "/v1/cluster/members", Tags: tags,
 		Summary: "List the nodes of the cluster, as this node sees them",
 	}, func(ctx context.Context, _ *struct{}) (*pageReply[apitypes.Member], error) {
 		return page(social.Page[apitypes.Member]{Items: a.Cluster.Members(ctx)}, nil)
 	})
-	register(a, anyone.with(diagnostic), huma.Operation{
+	register(a, monitor, huma.Operation{
 		OperationID: "get-ring", Method: http.MethodGet, Path: "/v1/cluster/ring", Tags: tags,
 		Summary: "Show the nodes in the ring",
 	}, func(ctx context.Context, _ *struct{}) (*ringReply, error) {
 		return &ringReply{a.Cluster.Ring(ctx)}, nil
 	})
-	register(a, anyone.with(diagnostic), huma.Operation{
+	register(a, monitor, huma.Operation{
 		OperationID: "list-partitions", Method: http.MethodGet, Path: "/v1/cluster/partitions", Tags: tags,
 		Summary:     "List all partitions, their owners, and this node's replicas",
 		Description: "Sizes, log lengths and digests require the operator token, because they reveal write activity.",
-		Security:    optionalOperator,
 	}, func(ctx context.Context, in *struct {
 		Digest bool `query:"digest" doc:"Include a digest of each local partition's rows, which reads all of them."`
 	}) (*pageReply[apitypes.Partition], error) {
@@ -68,11 +64,10 @@ func (a *api) clusterRoutes() {
 		}
 		return page(social.Page[apitypes.Partition]{Items: ps}, err)
 	})
-	register(a, anyone.with(diagnostic), huma.Operation{
+	register(a, monitor, huma.Operation{
 		OperationID: "get-health", Method: http.MethodGet, Path: "/v1/cluster/health", Tags: tags,
 		Summary:     "Show this node's problems and how to fix them",
 		Description: "Transfer progress for each partition requires the operator token.",
-		Security:    optionalOperator,
 	}, func(ctx context.Context, _ *struct{}) (*healthReply, error) {
 		h := a.Cluster.Health(ctx)
 		if !exchangeOf(ctx).IsOperator() {
@@ -82,7 +77,7 @@ func (a *api) clusterRoutes() {
 		}
 		return &healthReply{h}, nil
 	})
-	register(a, anyone, huma.Operation{
+	register(a, monitor, huma.Operation{
 		OperationID: "locate", Method: http.MethodGet, Path: "/v1/cluster/locate", Tags: tags,
 		Summary: "Show which nodes store an ID, an @name or a key",
 	}, func(ctx context.Context, in *struct {
@@ -129,11 +124,10 @@ func (a *api) inspectRoutes() {
 	}, func(ctx context.Context, _ *struct{}) (*linksReply, error) {
 		return &linksReply{a.Inspector.Links(ctx)}, nil
 	})
-	register(a, anyone.with(diagnostic), huma.Operation{
+	register(a, monitor, huma.Operation{
 		OperationID: "get-load", Method: http.MethodGet, Path: "/v1/cluster/load", Tags: tags,
 		Summary:     "Show the load of this node: throughput, backlogs and hot keys",
 		Description: "Counters are cumulative: compute rates from two answers. /metrics has the same figures and more. Hot keys and partitions are shown only with the operator token.",
-		Security:    optionalOperator,
 	}, func(ctx context.Context, _ *struct{}) (*loadReply, error) {
 		l, err := a.Inspector.Load(ctx)
 		if !exchangeOf(ctx).IsOperator() {
@@ -141,11 +135,12 @@ func (a *api) inspectRoutes() {
 		}
 		return &loadReply{l}, err
 	})
-	register(a, visitorOrOperator.scoped("read:statuses"), huma.Operation{
+	register(a, accountOrOperator.scoped("read:statuses"), huma.Operation{
 		OperationID: "explain", Method: http.MethodGet, Path: "/v1/cluster/explain/{id}", Tags: tags,
 		Summary: "Show what each node has stored for an ID, and why",
-		Description: "With the operator token, everything is shown, with text and passwords reduced to size and digest. Without it, data that you cannot see " +
-			"is omitted, as are the time, size and digest of writes. `POST:READER` explains a post's entry in a reader's home timeline, and " +
+		Description: "With the operator token, everything is shown, with text and passwords reduced to size and digest. " +
+			"With an account's, data that you cannot see is omitted, as are the time, size and digest of writes. " +
+			"`POST:READER` explains a post's entry in a reader's home timeline, and " +
 			"`FOLLOWER:FOLLOWEE` explains a follow.",
 	}, func(ctx context.Context, in *struct {
 		ID string `path:"id" maxLength:"643" doc:"The ID of a user or post, an @name, or a pair joined by a colon: POST:READER, FOLLOWER:FOLLOWEE."`
@@ -260,9 +255,9 @@ type (
 
 // overviewRoutes registers the operations that report on the whole cluster.
 func (a *api) overviewRoutes() {
-	register(a, anyone.with(diagnostic), huma.Operation{
+	register(a, monitor, huma.Operation{
 		OperationID: "get-status", Method: http.MethodGet, Path: "/v1/cluster/status", Tags: []string{"cluster"},
-		Summary:     "Show the public summary of the cluster's state and problems",
+		Summary:     "Show a summary of the cluster's state and problems",
 		Description: "Like the overview, without links, settings, hot keys and partition contents. The response can be up to a second old.",
 	}, func(ctx context.Context, _ *struct{}) (*overviewReply, error) {
 		o, err := a.Inspector.Status(ctx)
@@ -301,11 +296,10 @@ func (a *api) overviewRoutes() {
 type planReply struct{ Body apitypes.Plan }
 
 func (a *api) planRoutes() {
-	register(a, anyone.with(diagnostic), huma.Operation{
+	register(a, monitor, huma.Operation{
 		OperationID: "plan", Method: http.MethodGet, Path: "/v1/cluster/plan", Tags: []string{"cluster"},
 		Summary:     "Show what data a change of nodes would move, without changing anything",
 		Description: "Pending joins and leaves are treated as complete. Each parameter can be repeated. Without the operator token, all partitions count as equally large.",
-		Security:    optionalOperator,
 		Errors:      []int{http.StatusNotFound},
 	}, func(ctx context.Context, in *struct {
 		Add    []string `query:"add" maxItems:"100" doc:"WEIGHT or WEIGHT:ZONE of a node to add. The default weight is 100." example:"100:rack1"`

@@ -33,7 +33,7 @@ func TestRequestsThatReachNoServiceFailWithACode(t *testing.T) {
 		{"POST /v1/users", `{"username":"ada"}`, social.CodeRequired, 0},
 		{"POST /v1/users", signUp("ada", "short"), social.CodeTooShort, social.MinPassword},
 		{"POST /v1/users", signUp(strings.Repeat("a", 33), "correct horse"), social.CodeTooLong, social.MaxUsername},
-		{"GET /v1/cluster/locate", "", social.CodeRequired, 0},
+		{"GET /v1/resolve", "", social.CodeRequired, 0},
 		{"GET /v1/users?limit=0", "", social.CodeInvalid, 0},
 		{"GET /v1/stream?channels=public&last_event_id=bad", "", social.CodeInvalidCursor, 0},
 	} {

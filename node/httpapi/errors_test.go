@@ -135,7 +135,7 @@ func TestInvalidInputErrorNamesField(t *testing.T) {
 		"path not UTF-8":         {"GET", "/v1/users/%ff", "", 400, "", ""},
 		"unknown durability":     {"GET", "/v1/users?durability=4", "", 422, "durability", ""},
 		"unknown consistency":    {"GET", "/v1/users?consistency=strong", "", 422, "consistency", ""},
-		"nothing to locate":      {"GET", "/v1/cluster/locate", "", 422, "key", "query.key"},
+		"nothing to resolve":     {"GET", "/v1/resolve", "", 422, "q", "query.q"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -105,18 +105,18 @@ func TestABusyNodeRefusesAllButProbes(t *testing.T) {
 	var first sync.WaitGroup
 	first.Go(func() { send(a, "GET", "/v1/users/@alice", "") })
 	<-entered
-	rec := send(a, "GET", "/v1/cluster/ring", "")
+	rec := send(a, "GET", "/v1/cluster/ring", "", asMonitor...)
 	if p := problemOf(t, rec); rec.Code != 503 || p.Kind() != "overloaded" || rec.Header().Get("Retry-After") == "" {
 		t.Errorf("status %d, problem %+v", rec.Code, p)
 	}
 	for _, probe := range []string{"/healthz", "/readyz", "/metrics"} {
-		if rec := send(a, "GET", probe, ""); rec.Code != 200 {
+		if rec := send(a, "GET", probe, "", asMonitor...); rec.Code != 200 {
 			t.Errorf("%s: status %d on a busy node", probe, rec.Code)
 		}
 	}
 	close(leave)
 	first.Wait()
-	if rec := send(a, "GET", "/v1/cluster/ring", ""); rec.Code != 200 {
+	if rec := send(a, "GET", "/v1/cluster/ring", "", asMonitor...); rec.Code != 200 {
 		t.Errorf("status %d when it is over", rec.Code)
 	}
 }
@@ -145,7 +145,7 @@ func TestMetricsAreByRouteNotByPath(t *testing.T) {
 	send(a, "GET", "/v1/users/@alice", "")
 	send(a, "GET", "/v1/nothing/at/all", "")
 	send(a, "BREW", "/v1/users", "")
-	text := send(a, "GET", "/metrics", "").Body.String()
+	text := send(a, "GET", "/metrics", "", asMonitor...).Body.String()
 	for _, want := range []string{
 		`grapevine_http_request_duration_seconds_count{class="2xx",method="GET",route="/v1/users/{user}"} 1`,
 		`grapevine_http_request_duration_seconds_count{class="4xx",method="GET",route="none"} 1`,
@@ -181,7 +181,7 @@ func TestReadinessReportsWhenRestartIsUnsafe(t *testing.T) {
 	for _, whyNot := range [][]string{nil, {"node x is down", "node y is catching up"}} {
 		w.whyNot = whyNot
 		for target, want := range map[string]int{"/readyz": 200, "/readyz?for=restart": spare[whyNot == nil]} {
-			rec := send(a, "GET", target, "")
+			rec := send(a, "GET", target, "", asMonitor...)
 			if got := readinessOf(t, rec); rec.Code != want || !got.Ready || got.SafeToRestartNext != (whyNot == nil) || len(got.WhyNot) != len(whyNot) {
 				t.Errorf("%s: status %d, %+v", target, rec.Code, got)
 			}
@@ -272,7 +272,7 @@ func TestSlowSignUpsDoNotLowerConcurrencyLimit(t *testing.T) {
 // metric returns the value of a metric without labels.
 func metric(t *testing.T, a *api, name string) float64 {
 	t.Helper()
-	_, rest, _ := strings.Cut(send(a, "GET", "/metrics", "").Body.String(), "\n"+name+" ")
+	_, rest, _ := strings.Cut(send(a, "GET", "/metrics", "", asMonitor...).Body.String(), "\n"+name+" ")
 	value, _, _ := strings.Cut(rest, "\n")
 	v, err := strconv.ParseFloat(value, 64)
 	if err != nil {

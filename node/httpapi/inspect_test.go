@@ -62,7 +62,7 @@ func (f fakeInspector) ExplainTo(ctx context.Context, who social.Identity, id st
 func TestExplainAcceptsColonSeparatedPair(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
-	if rec := send(a, "GET", "/v1/cluster/explain/@ada:@bob", ""); rec.Code != http.StatusOK {
+	if rec := send(a, "GET", "/v1/cluster/explain/@ada:@bob", "", asAlice...); rec.Code != http.StatusOK {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
 	}
 	if !slices.Equal(w.refs, []string{"@ada:@bob"}) {
@@ -82,8 +82,8 @@ func TestHotKeysAndLinksAreOperatorOnly(t *testing.T) {
 	}{
 		{"/v1/cluster/links", nil, http.StatusUnauthorized, false},
 		{"/v1/cluster/links", operators, http.StatusOK, false},
-		{"/v1/cluster/load", nil, http.StatusOK, false},
-		{"/v1/cluster/load", []string{"Authorization", "Bearer token-of-an-account"}, http.StatusOK, false},
+		{"/v1/cluster/links", asMonitor, http.StatusUnauthorized, false},
+		{"/v1/cluster/load", asMonitor, http.StatusOK, false},
 		{"/v1/cluster/load", operators, http.StatusOK, true},
 	} {
 		rec := send(a, "GET", c.path, "", c.header...)

@@ -135,6 +135,9 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 			"worker":      {Type: "http", Scheme: "bearer", Description: "A worker token for one queue, from POST /v1/queues/{queue}/tokens."},
 			"operator":    {Type: "http", Scheme: "bearer", Description: "The operator token, printed by `grapevine token`."},
 			"application": {Type: "http", Scheme: "bearer", Description: "An application key, from `grapevine applications create NAME`."},
+
+			"monitor": {Type: "http", Scheme: "bearer",
+				Description: "The monitoring token, printed by `grapevine token --monitor`. It is not needed at `--admin`."},
 		},
 		Parameters: map[string]*huma.Param{
 			"Session": {Name: apitypes.HeaderSession, In: "header", Schema: text,
@@ -244,6 +247,8 @@ func (rt route) writes(op *huma.Operation) bool {
 	return op.Method != http.MethodGet && !rt.writesNothing
 }
 
+var monitorSecurity = []map[string][]string{{"operator": {}}, {"monitor": {}}}
+
 // describe documents the shared parameters, headers and security of an operation.
 func describe(op *huma.Operation, rt route) {
 	headers := map[string]*huma.Param{
@@ -275,6 +280,8 @@ func describe(op *huma.Operation, rt route) {
 		op.Security = []map[string][]string{{"account": {}}, {"operator": {}}}
 	case operator:
 		op.Security = []map[string][]string{{"operator": {}}}
+	case monitor:
+		op.Security = monitorSecurity
 	case application:
 		op.Security = []map[string][]string{{"operator": {}}, {"application": {}}}
 	case applicationOnly:

@@ -46,7 +46,7 @@ var cors = gateway.CORS{
 	}, ", "),
 	ReplyHeaders: strings.Join([]string{
 		"ETag", "Location", "RateLimit", "RateLimit-Policy", "Retry-After", apitypes.HeaderCopies, apitypes.HeaderRequestID, apitypes.HeaderSession,
-		apitypes.HeaderHome,
+		apitypes.HeaderHome, apitypes.HeaderNode,
 	}, ", "),
 }
 

@@ -18,17 +18,17 @@ const maxProfile = time.Minute
 // pprof` with the token in a header. They are not in the OpenAPI document: their formats
 // are Go's.
 func (a *api) profileRoutes() {
-	a.handle("GET /debug/pprof/", operator, a.operatorOnly(pprof.Index))
-	a.handle("GET /debug/pprof/profile", operator, a.operatorOnly(a.profile(pprof.Profile)))
-	a.handle("GET /debug/pprof/trace", operator, a.operatorOnly(a.profile(pprof.Trace)))
-	a.handle("GET /debug/pprof/symbol", operator, a.operatorOnly(pprof.Symbol))
+	a.handle("GET /debug/pprof/", operator, only(operator, pprof.Index))
+	a.handle("GET /debug/pprof/profile", operator, only(operator, a.profile(pprof.Profile)))
+	a.handle("GET /debug/pprof/trace", operator, only(operator, a.profile(pprof.Trace)))
+	a.handle("GET /debug/pprof/symbol", operator, only(operator, pprof.Symbol))
 }
 
-// operatorOnly requires the operator token for a handler that bypasses huma.
-func (a *api) operatorOnly(h http.HandlerFunc) http.HandlerFunc {
+// only checks the token for a handler that bypasses huma.
+func only(need access, h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		x := exchangeOf(r.Context())
-		if err := x.identify(operator, noApps); err != nil {
+		if err := x.identify(need, noApps); err != nil {
 			x.Fail(err)
 			return
 		}

@@ -37,7 +37,7 @@ func (a *api) probeRoutes() {
 		Description: "During a rolling restart, call the most recently restarted node with ?for=restart, and continue when it returns 200. Error responses also include the fields of Readiness.",
 		Errors:      []int{http.StatusUnprocessableEntity},
 	}, a.ready)
-	a.plain(anyone.with(open, exempt), "/metrics", "Metrics of the node in the Prometheus format", "text/plain",
+	a.plain(monitor.with(exempt), "/metrics", "Metrics of the node in the Prometheus format", "text/plain",
 		promhttp.HandlerFor(append(prometheus.Gatherers{a.Metrics}, a.Process...), promhttp.HandlerOpts{ErrorLog: logger{a.Log}}))
 	a.plain(anyone.with(open), "/openapi.json", "This document", "application/json", http.HandlerFunc(a.serveOpenAPI))
 }
@@ -48,8 +48,8 @@ func (a *api) ready(ctx context.Context, in *struct {
 	For string `query:"for" enum:"restart" doc:"restart: 200 means that the next node can be restarted."`
 }) (*readinessReply, error) {
 	r := a.Cluster.Readiness(ctx)
-	if adminOf(ctx) != "" && len(r.WhyNot) > 0 && r.Ready {
-		r.WhyNot = []string{"the reason is shown at the node's --admin address or, if it has none, at its --http address"} // it names other nodes
+	if len(r.WhyNot) > 0 && r.Ready && exchangeOf(ctx).checkMonitor() != nil {
+		r.WhyNot = []string{"`grapevine status` shows the reason"} // it names other nodes
 	}
 	switch {
 	case !r.Ready:
@@ -68,15 +68,21 @@ func unready(r apitypes.Readiness, detail string) error {
 
 // plain registers and documents a handler that bypasses huma.
 func (a *api) plain(rt route, path, summary, contentType string, h http.Handler) {
-	a.handle("GET "+path, rt, h.ServeHTTP)
-	a.huma.OpenAPI().AddOperation(&huma.Operation{
+	op := &huma.Operation{
 		OperationID: path[1:], Method: http.MethodGet, Path: path, Summary: summary, Tags: []string{"probes"},
 		Security: []map[string][]string{{}},
 		Responses: map[string]*huma.Response{"200": {
 			Description: "OK",
 			Content:     map[string]*huma.MediaType{contentType: {}},
 		}},
-	})
+	}
+	serve := h.ServeHTTP
+	if rt.need == monitor {
+		op.Security, serve = monitorSecurity, only(monitor, serve)
+		a.documentErrors(op, http.StatusUnauthorized)
+	}
+	a.handle("GET "+path, rt, serve)
+	a.huma.OpenAPI().AddOperation(op)
 }
 
 func (a *api) serveOpenAPI(w http.ResponseWriter, _ *http.Request) {

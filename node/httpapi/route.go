@@ -18,7 +18,7 @@ type route struct {
 	// policy has what the traits set. Policy completes it for each request.
 	policy gateway.Policy
 
-	isOpen, isDiagnostic, isFile, hasTokenInQuery, writesNothing, isRateLimited bool
+	isOpen, isFile, hasTokenInQuery, writesNothing, isRateLimited bool
 }
 
 // declaration is a route, or an access for one without a scope or traits.
@@ -46,10 +46,6 @@ type trait func(*route)
 
 // open has a members-only community serve the route without an account.
 func open(rt *route) { rt.isOpen = true }
-
-// diagnostic is for a route that says nothing about members or posts. A node that cannot read whether the community is
-// members-only still serves it, since that is when it is needed.
-func diagnostic(rt *route) { rt.isDiagnostic = true }
 
 // exempt has the route served even when the node is too busy for anything else.
 func exempt(rt *route) { rt.policy.Exempt = true }

@@ -38,7 +38,7 @@ func documentScope(op *huma.Operation, rt route) {
 	if rt.scope == noApps {
 		note = "Not available to OAuth apps."
 	}
-	takesAccounts := !slices.Contains([]access{anyone, operator, application, applicationOnly}, rt.need)
+	takesAccounts := !slices.Contains([]access{anyone, operator, monitor, application, applicationOnly}, rt.need)
 	if takesAccounts && rt.scope != anyScope {
 		op.Description = strings.TrimSpace(op.Description + "\n\n" + note)
 		op.Errors = append(op.Errors, gateway.Forbidden.Status)

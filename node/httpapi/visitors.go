@@ -29,7 +29,7 @@ func (x *exchange) admit() error {
 	switch {
 	case err == nil:
 		x.isMember = !who.Anonymous()
-	case file != "" && x.showsCommunityImage(file), rt.isDiagnostic && social.KindOf(err) == social.Unavailable:
+	case file != "" && x.showsCommunityImage(file):
 		return nil
 	case file != "" && errors.Is(err, social.ErrMembersOnly) && x.r.URL.Query().Has(media.SignatureParam):
 		return errBadSignature
@@ -43,10 +43,10 @@ var errBadSignature = &social.Error{
 }
 
 // mustProveIdentity reports whether authorize fails for the request unless it has the valid token of
-// an account, a worker or an application.
+// an account, a worker or an application, or is the operator's or a monitor's.
 func (x *exchange) mustProveIdentity(need access) bool {
 	switch need {
-	case account, accountOrOperator, worker, operator, application, applicationOnly:
+	case account, accountOrOperator, worker, operator, monitor, application, applicationOnly:
 		return true
 	case visitor, visitorOrOperator:
 		token, _ := x.Token() // authorize rejects a malformed header

@@ -102,11 +102,11 @@ func TestExplainShowsViewersOnlyWhatTheyMaySee(t *testing.T) {
 			kind string
 			rows int
 		}{
-			{nil, public, "post", 2}, {eve, public, "post", 2}, {nil, "@ada", "name", 2}, {nil, "@bob:@ada", "follow", 2},
-			{nil, direct.ID, "unknown", 0}, {eve, direct.ID, "unknown", 0}, {bob, direct.ID, "post", 2}, {ada, direct.ID, "post", 2},
-			{nil, direct.ID + ":@bob", "follow", 0}, {eve, direct.ID + ":@bob", "follow", 0}, {bob, direct.ID + ":@bob", "home entry", 4},
+			{eve, public, "post", 2}, {eve, "@ada", "name", 2}, {eve, "@bob:@ada", "follow", 2},
+			{eve, direct.ID, "unknown", 0}, {bob, direct.ID, "post", 2}, {ada, direct.ID, "post", 2},
+			{eve, direct.ID + ":@bob", "follow", 0}, {bob, direct.ID + ":@bob", "home entry", 4},
 			{eve, public + ":@bob", "home entry", 1}, {bob, public + ":@bob", "home entry", 4},
-			{nil, ada.ID, "user", 1}, {ada, ada.ID, "user", 2},
+			{eve, ada.ID, "user", 1}, {ada, ada.ID, "user", 2},
 		} {
 			e := s.ExplainedTo(c.who, 2, c.id)
 			if e.Kind != c.kind || len(e.Rows) != c.rows || len(e.Replicas) != 0 {
@@ -131,9 +131,9 @@ func TestExplainShowsViewersOnlyWhatTheyMaySee(t *testing.T) {
 	})
 }
 
-// TestPartitionDetailsShownToVisitorsDoNotRevealWrites matters because a visitor could otherwise
+// TestPartitionDetailsShownToAMonitorDoNotRevealWrites matters because it could otherwise
 // work out who wrote to whom, and when.
-func TestPartitionDetailsShownToVisitorsDoNotRevealWrites(t *testing.T) {
+func TestPartitionDetailsShownToAMonitorDoNotRevealWrites(t *testing.T) {
 	t.Parallel()
 	simcluster.Simulate(t, 1, simcluster.LAN, func(s *simcluster.Simulation) {
 		ada := s.SignUp(0, "ada")
@@ -143,11 +143,11 @@ func TestPartitionDetailsShownToVisitorsDoNotRevealWrites(t *testing.T) {
 			s.Expect(http.StatusOK, 0, who, "GET", "/v1/cluster/partitions?digest=true", nil, &raw)
 			return string(raw)
 		}
-		visitor, operator := look(nil), look(simcluster.TheOperator())
+		monitor, operator := look(simcluster.TheMonitor()), look(simcluster.TheOperator())
 		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "to myself", "visibility": "direct"}, nil)
 		s.Converge()
-		if now := look(nil); now != visitor {
-			t.Errorf("a visitor saw\n%s\nand then\n%s", visitor, now)
+		if now := look(simcluster.TheMonitor()); now != monitor {
+			t.Errorf("a monitor saw\n%s\nand then\n%s", monitor, now)
 		}
 		if look(simcluster.TheOperator()) == operator {
 			t.Error("the operator sees no difference")
@@ -167,6 +167,9 @@ func TestAnExplanationNamesTheOwnersThatDoNotAnswer(t *testing.T) {
 			if !strings.Contains(verdict(e), "owner node node-c does not answer: it is down") {
 				return fmt.Errorf("%s", verdict(e))
 			}
+			if told := verdict(s.ExplainedTo(ada, 1, id)); !strings.Contains(told, "answer: only the operator sees why") {
+				return fmt.Errorf("a member is told %s", told)
+			}
 			if r := rowOf(t, e, "post"); !r.Exists || len(r.Writes[0].Has) != 2 {
 				return fmt.Errorf("%+v", r)
 			}
@@ -182,7 +185,7 @@ func TestExplainRejectsInvalidIDs(t *testing.T) {
 			"nonsense": http.StatusUnprocessableEntity, "@": http.StatusUnprocessableEntity, ":": http.StatusUnprocessableEntity,
 			"@nobody:@noone": http.StatusNotFound, "@" + strings.Repeat("x", 127): http.StatusOK,
 		} {
-			s.Expect(want, 0, nil, "GET", "/v1/cluster/explain/"+url.PathEscape(id), nil, nil)
+			s.Expect(want, 0, simcluster.TheOperator(), "GET", "/v1/cluster/explain/"+url.PathEscape(id), nil, nil)
 		}
 		if e := s.Explained(0, "01JCQ0M3E7ZK6V8B2N5Y4T9XWD"); e.Kind != "unknown" || len(e.Rows) != 0 || len(e.Verdict) == 0 {
 			t.Errorf("%+v", e)

@@ -25,7 +25,7 @@ func restartable(s *simcluster.Simulation, i int, reason string) {
 	s.T.Helper()
 	s.Eventually(fmt.Sprintf("node %d says %q", i, reason), func() error {
 		var h client.Health
-		s.Expect(http.StatusOK, i, nil, "GET", "/v1/cluster/health", nil, &h)
+		s.Expect(http.StatusOK, i, simcluster.TheMonitor(), "GET", "/v1/cluster/health", nil, &h)
 		r, code := h.Readiness, s.Do(i, nil, "GET", "/readyz?for=restart", nil, nil)
 		if r.SafeToRestartNext != (code == http.StatusOK) || r.SafeToRestartNext != (len(r.WhyNot) == 0) {
 			return fmt.Errorf("%+v, yet %d", r, code)
@@ -74,7 +74,7 @@ func TestNodeThatFailedToJoinReportsBeingAlone(t *testing.T) {
 	simcluster.Simulate(t, 2, simcluster.LAN, func(s *simcluster.Simulation) {
 		alone := func() bool {
 			var h client.Health
-			s.Expect(http.StatusOK, 1, nil, "GET", "/v1/cluster/health", nil, &h)
+			s.Expect(http.StatusOK, 1, simcluster.TheMonitor(), "GET", "/v1/cluster/health", nil, &h)
 			return slices.ContainsFunc(h.Problems, func(p client.HealthProblem) bool {
 				return strings.HasPrefix(p.What, "this node is alone in its cluster") && strings.Contains(p.Do, "--join")
 			})
@@ -113,7 +113,7 @@ func TestDownNodeIsReportedWithAdvice(t *testing.T) {
 		s.SignUp(0, "ada")
 		s.Eventually("health names the node", func() error {
 			var h client.Health
-			s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/health", nil, &h)
+			s.Expect(http.StatusOK, 0, simcluster.TheMonitor(), "GET", "/v1/cluster/health", nil, &h)
 			for _, p := range h.Problems {
 				if strings.HasPrefix(p.What, "node node-c is down: its copies are missing, and log entries") && strings.Contains(p.Do, "grapevine forget node-c") {
 					return nil
@@ -127,7 +127,7 @@ func TestDownNodeIsReportedWithAdvice(t *testing.T) {
 // ringState returns a member's state as a node sees it.
 func ringState(s *simcluster.Simulation, i int, id string) string {
 	var r client.Ring
-	s.Expect(http.StatusOK, i, nil, "GET", "/v1/cluster/ring", nil, &r)
+	s.Expect(http.StatusOK, i, simcluster.TheMonitor(), "GET", "/v1/cluster/ring", nil, &r)
 	for _, m := range r.Members {
 		if m.ID == id {
 			return m.State
@@ -145,7 +145,7 @@ func TestNodeLeavesAtOperatorsRequest(t *testing.T) {
 		s.Expect(http.StatusAccepted, 3, root(), "POST", "/v1/cluster/leave", nil, nil)
 		s.Expect(http.StatusAccepted, 3, root(), "POST", "/v1/cluster/leave", nil, nil)
 		var p client.Plan
-		s.Expect(http.StatusOK, 3, nil, "GET", "/v1/cluster/plan", nil, &p)
+		s.Expect(http.StatusOK, 3, simcluster.TheMonitor(), "GET", "/v1/cluster/plan", nil, &p)
 		if d := named(p, "node-d"); p.Copies == 0 || d.Gives != d.Before || d.After != 0 {
 			t.Errorf("the plan of what is under way: %+v", p)
 		}
@@ -192,7 +192,7 @@ func TestPlanReportsMovesWithoutChangingAnything(t *testing.T) {
 		s.SignUp(0, "ada")
 		s.Converge()
 		var before, after client.Ring
-		s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/ring", nil, &before)
+		s.Expect(http.StatusOK, 0, simcluster.TheMonitor(), "GET", "/v1/cluster/ring", nil, &before)
 		for query, want := range map[string]func(client.Plan) bool{
 			"":                 func(p client.Plan) bool { return p.Copies == 0 && len(p.Nodes) == 4 && len(p.Notes) == 0 },
 			"?add=100:east":    func(p client.Plan) bool { return p.Copies > 0 && p.Share > 0 && named(p, "new-1").Takes == p.Copies },
@@ -206,12 +206,12 @@ func TestPlanReportsMovesWithoutChangingAnything(t *testing.T) {
 			"?remove=node-c&remove=node-d": func(p client.Plan) bool { return len(p.Notes) == 1 && strings.Contains(p.Notes[0], "2 of 3 copies") },
 		} {
 			var p client.Plan
-			s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/plan"+query, nil, &p)
+			s.Expect(http.StatusOK, 0, simcluster.TheMonitor(), "GET", "/v1/cluster/plan"+query, nil, &p)
 			if !want(p) {
 				t.Errorf("%q: %+v", query, p)
 			}
 		}
-		s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/ring", nil, &after)
+		s.Expect(http.StatusOK, 0, simcluster.TheMonitor(), "GET", "/v1/cluster/ring", nil, &after)
 		if before.Digest != after.Digest {
 			t.Error("a plan changed the ring")
 		}
@@ -219,7 +219,7 @@ func TestPlanReportsMovesWithoutChangingAnything(t *testing.T) {
 			"?add=heavy": 422, "?add=100:no+zone": 422, "?add=99999": 422, "?remove=nobody": 404,
 			"?weight=node-a": 422, "?weight=node-a:heavy": 422, "?weight=nobody:1": 404, "?zone=node-a:no+zone": 422,
 		} {
-			s.Expect(code, 0, nil, "GET", "/v1/cluster/plan"+query, nil, nil)
+			s.Expect(code, 0, simcluster.TheMonitor(), "GET", "/v1/cluster/plan"+query, nil, nil)
 		}
 	})
 }

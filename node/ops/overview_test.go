@@ -43,7 +43,7 @@ func TestOverviewListsEveryNodeAndReportsDeadOneOnce(t *testing.T) {
 		s.Expect(http.StatusAccepted, 0, operator, "POST", "/v1/cluster/forget/node-c", nil, nil)
 		s.Eventually("it leaves the table", func() error {
 			var o client.Overview
-			s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/status", nil, &o)
+			s.Expect(http.StatusOK, 0, simcluster.TheMonitor(), "GET", "/v1/cluster/status", nil, &o)
 			if len(o.Nodes) != 2 || !o.Well {
 				return fmt.Errorf("%d nodes: %+v", len(o.Nodes), o.Problems)
 			}
@@ -59,7 +59,7 @@ func TestPublicStatusCoversAllNodesDespiteBrokenLink(t *testing.T) {
 		s.Converge()
 		s.Net.Sever(s.Nodes[0].Name, s.Nodes[1].Name)
 		var o client.Overview
-		s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/status", nil, &o)
+		s.Expect(http.StatusOK, 0, simcluster.TheMonitor(), "GET", "/v1/cluster/status", nil, &o)
 		rows := 0
 		for i, n := range o.Nodes {
 			if n.Health == nil || n.Health.Node != n.Member.ID || n.Load == nil {
@@ -84,7 +84,7 @@ func TestALeavingNodeNamesTheDeadOneThatItWaitsFor(t *testing.T) {
 		s.Expect(http.StatusAccepted, 2, simcluster.TheOperator(), "POST", "/v1/cluster/leave", nil, nil)
 		s.Eventually("it says who holds it up", func() error {
 			var h client.Health
-			s.Expect(http.StatusOK, 2, nil, "GET", "/v1/cluster/health", nil, &h)
+			s.Expect(http.StatusOK, 2, simcluster.TheMonitor(), "GET", "/v1/cluster/health", nil, &h)
 			for _, p := range h.Problems {
 				if strings.HasPrefix(p.What, "node node-d is down") && strings.Contains(p.What, "is waiting to hand data over to it") && strings.Contains(p.Do, "grapevine forget node-d") {
 					return nil

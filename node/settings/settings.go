@@ -304,7 +304,7 @@ func (s *Store) check(next config.Stored, changed []string) *config.SettingError
 	return nil
 }
 
-// Problems reports settings that are not in effect on this node. It names no values, because health problems are public.
+// Problems reports settings that are not in effect on this node. It names no values, because a monitor sees them.
 func (s *Store) Problems() []apitypes.HealthProblem {
 	s.mu.Lock()
 	failures, isUnused := s.failures, len(s.stored.Values)+len(s.cfg.Saved.Values) == 0

@@ -92,7 +92,8 @@ func TestProbesOperatorsAndThoseWhoWaitForAJobDoNotSlowAnImport(t *testing.T) {
 		var job social.Job
 		s.Expect(http.StatusAccepted, 0, ada, "POST", "/v1/users/me/exports", nil, &job)
 		requests := []request{{simcluster.TheOperator(), 1, "/v1/cluster/health"}, {ada, 1, "/v1/jobs/" + job.ID}}
-		for _, path := range []string{"/healthz", "/readyz", "/metrics", "/health", "/api/v1/streaming/health"} {
+		requests = append(requests, request{simcluster.TheMonitor(), 1, "/metrics"})
+		for _, path := range []string{"/healthz", "/readyz", "/health", "/api/v1/streaming/health"} {
 			requests = append(requests, request{new(simcluster.Account), 1, path})
 		}
 		timeWhile(s, func() {

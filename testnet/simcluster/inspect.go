@@ -2,6 +2,7 @@ package simcluster
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"strings"
 
 	"grapevine/crdt"
+	"grapevine/node/httpapi"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -19,8 +21,8 @@ import (
 // Metric reads a series from a node's metrics. It returns -1 if the series is missing.
 func (c *Cluster) Metric(i int, series string) float64 {
 	c.T.Helper()
-	w := httptest.NewRecorder()
-	c.Nodes[i].Handler().ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	w, admin := httptest.NewRecorder(), httpapi.AdminListener(context.Background())
+	c.Nodes[i].Handler().ServeHTTP(w, httptest.NewRequestWithContext(admin, "GET", "/metrics", nil))
 	found := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(series) + ` (\S+)$`).FindStringSubmatch(w.Body.String())
 	if found == nil {
 		return -1

@@ -35,6 +35,13 @@ func TheOperator() *Account {
 	return operator
 }
 
+// TheMonitor returns an account with the monitoring token.
+func TheMonitor() *Account {
+	monitor := &Account{}
+	monitor.Session.Token = config.Secret{1}.MonitorToken()
+	return monitor
+}
+
 // Operator returns the operator's client for node 0.
 func (c *Cluster) Operator() *client.Client { return c.As("operator", 0) }
 

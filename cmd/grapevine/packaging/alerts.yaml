@@ -1,8 +1,14 @@
-# Alert rules for Prometheus, for the faults that the torture run injects. A scrape of a
-# node needs no token. With --admin, it goes to that address:
+# Alert rules for Prometheus, for the faults that the torture run injects. A scrape needs the
+# monitoring token, which changes when the secret is rotated:
+#
+#   (umask 077; grapevine token --monitor --data /var/lib/grapevine > /etc/prometheus/grapevine-token)
+#   chown prometheus /etc/prometheus/grapevine-token
+#
+# On nodes with --admin, scrape that address instead. It needs no token.
 #
 #   scrape_configs:
 #     - job_name: grapevine
+#       authorization: {credentials_file: /etc/prometheus/grapevine-token}
 #       static_configs: [{targets: ["10.0.0.1:7400", "10.0.0.2:7400", "10.0.0.3:7400"]}]
 #   rule_files: [alerts.yaml]
 groups:

@@ -152,7 +152,7 @@ func phone(t *testing.T, s *browsertest.Fixture) {
 	p.Click("#server summary")
 	p.Click("#server-details")
 	p.Shows("#nav", "Cluster")
-	p.Shows("#node", "node-a")
+	p.Until(`!document.querySelector('#node').textContent`) // only the operator sees its name
 }
 
 func outage(t *testing.T, s *browsertest.Fixture) {

@@ -45,7 +45,7 @@ type Homes interface {
 	Try(ctx context.Context, to p2p.NodeID, protocol string, request []byte) ([]byte, error)
 }
 
-// Cluster holds the dependencies of the policies about home nodes. All but PublicAddresses are required.
+// Cluster holds the dependencies of the policies about home nodes. All are required.
 type Cluster struct {
 	Transport p2p.Transport
 	Homes     Homes
@@ -64,8 +64,6 @@ type Cluster struct {
 	Now func() time.Time
 	// AwaitResumed waits, after a pause of the process, until it has noticed which clients have gone.
 	AwaitResumed func(context.Context)
-	// PublicAddresses allows replies to reveal the HTTP addresses of nodes.
-	PublicAddresses bool
 }
 
 // forwardedRequest is a client's request on its way to the account's home node.

@@ -14,11 +14,9 @@ func (x *Exchange) nameHome(account string) (home p2p.Member, owner bool) {
 	if f == nil || !x.policy.NameHome || x.inbound != nil {
 		return home, false
 	}
-	switch home, owner = f.Homes.Preferred(account); {
-	case f.PublicAddresses && home.Addrs.HTTP != "":
-		x.Header().Set(apitypes.HeaderHome, apitypes.URL(home.Addrs.HTTP))
-	case home.ID != "":
+	if home, owner = f.Homes.Preferred(account); home.ID != "" { // anybody can get an account, so no address is given
 		x.Header().Set(apitypes.HeaderHome, home.ID.Short())
+		x.Header().Set(apitypes.HeaderNode, f.Transport.Self().Short())
 	}
 	return home, owner
 }

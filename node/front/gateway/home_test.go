@@ -50,15 +50,14 @@ func TestANodeWhoseCacheHasRoomServesReadsItself(t *testing.T) {
 	})
 }
 
-func TestRepliesNameTheHomeNodeAndItsAddressOnlyIfPublic(t *testing.T) {
+func TestRepliesNameTheHomeNodeWithoutItsAddress(t *testing.T) {
 	onCluster(t, nil, func(c *cluster) {
 		home := c.owners[0]
-		for via, node := range c.nodes {
-			for public, want := range map[bool]string{false: home.Short(), true: "http://" + string(home) + ":7400"} {
-				node.forwarder.PublicAddresses = public
-				if got := c.read(via, c.account, "").Header().Values(apitypes.HeaderHome); len(got) != 1 || got[0] != want {
-					t.Errorf("%s names %q, want %q", via, got, want)
-				}
+		for via := range c.nodes {
+			got := c.read(via, c.account, "").Header()
+			named, asked := got.Values(apitypes.HeaderHome), got.Values(apitypes.HeaderNode)
+			if len(named) != 1 || named[0] != home.Short() || len(asked) != 1 || asked[0] != via.Short() {
+				t.Errorf("%s names %q, and itself %q", via, named, asked)
 			}
 			if got := c.read(via, "invalid", "").Header().Get(apitypes.HeaderHome); got != "" {
 				t.Errorf("%s names %q for an invalid token", via, got)

@@ -76,7 +76,7 @@ func (f Finding) Causing(follows ...string) Finding {
 // OfCluster returns it as a finding of the cluster.
 func (f Finding) OfCluster() apitypes.Finding { return apitypes.Finding(f) }
 
-// OfNode returns it as a problem that a node reports of itself. Those are public, so it must not name values of
+// OfNode returns it as a problem that a node reports of itself. A monitor sees those, so it must not name values of
 // settings, files or members.
 func (f Finding) OfNode() apitypes.HealthProblem {
 	return apitypes.HealthProblem{Code: f.Code, Severity: f.Severity, What: f.What, Do: f.Do}

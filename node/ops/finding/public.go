@@ -8,7 +8,6 @@ const (
 	BackupsUnencrypted Code = "backups_unencrypted"
 	NoSignUpLimit      Code = "no_sign_up_limit"
 	NoFFmpeg           Code = "no_ffmpeg"
-	MetricsPublic      Code = "metrics_public"
 	ProxyUntrusted     Code = "proxy_untrusted"
 	PublicURLsDiffer   Code = "public_urls_differ"
 )
@@ -40,9 +39,6 @@ func publicKinds() []Kind {
 	}, {
 		Code: NoFFmpeg, Severity: warning, Check: CheckPublicAccess, Lack: "ffmpeg",
 		Advice: "install ffmpeg, as with `apt install ffmpeg`" + onEachNode,
-	}, {
-		Code: MetricsPublic, Severity: warning, Check: CheckPublicAccess, Lack: "private_metrics",
-		Advice: "set --admin 127.0.0.1:7403, and have your monitoring scrape that address" + onEachNode,
 	}, {
 		Code: ProxyUntrusted, Severity: warning, Check: CheckPublicAccess, Lack: "trusted_proxy",
 		Advice: "set --trusted-proxies to the proxy's address or, without a proxy, set --acme" + onEachNode,

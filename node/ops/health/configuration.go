@@ -77,7 +77,7 @@ type SharedSetting struct{ Setting, Consequence string }
 // SharedSettings returns all of them.
 func SharedSettings() []SharedSetting {
 	return []SharedSetting{
-		{"admin", "the others expose cluster operations on their public API"},
+		{"admin", "the others accept the operator token on their public API"},
 		{"acme", "the others serve no HTTPS, and fail the certificate authority's challenges"},
 		{"tls-cert", "passwords and tokens go to the others in clear text"},
 		{"s3", "S3 clients cannot use the others"},

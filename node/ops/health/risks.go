@@ -20,12 +20,6 @@ func (n publicNode) behindProxy() bool {
 	return strings.HasPrefix(n.Settings.PublicURL, "https:") && !n.has("tls-cert") && !n.has("acme")
 }
 
-// exposesOperations reports whether the public reaches the listener that serves metrics. With
-// --acme the public has a listener of its own.
-func (n publicNode) exposesOperations() bool {
-	return !n.has("admin") && (!n.has("acme") || !n.Settings.Loopback)
-}
-
 // risk is a default or a setting that is harmless on a private node, but not on a public one.
 type risk struct {
 	found   finding.Finding
@@ -61,9 +55,6 @@ func risks() []risk {
 		finding.NoFFmpeg.Found("ffmpeg is not installed: GIFs are not converted to video, videos get no preview, " +
 			"and those of iPhones stay in HEVC, which some browsers cannot play"),
 		func(n publicNode) bool { return n.Settings.LacksFFmpeg },
-	}, {
-		finding.MetricsPublic.Found("/metrics and the cluster's status are open to everyone"),
-		publicNode.exposesOperations,
 	}, {
 		finding.ProxyUntrusted.Found("the TLS proxy is not trusted: all its clients share one rate limit, " +
 			"so one of them can lock out the others"),

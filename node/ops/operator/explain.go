@@ -174,6 +174,9 @@ func (e *explanation) place(p store.Partition, slot store.Slot, answers []*held)
 		holder := h.ExplainedOwner
 		if e.viewer != nil {
 			holder.Writes = 0
+			if holder.Error != "" {
+				holder.Error = "only the operator sees why" // it may have the node's address
+			}
 		}
 		place.Holders = append(place.Holders, holder)
 	}

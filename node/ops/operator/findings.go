@@ -16,7 +16,7 @@ func (s *Service) Findings() prometheus.Collector { return findingMetrics{s} }
 type findingMetrics struct{ *Service }
 
 var findingsDesc = prometheus.NewDesc("grapevine_findings",
-	"Findings of this node, by their code and severity. Those about settings are only listed with --admin.",
+	"Findings of this node, by their code and severity.",
 	[]string{"code", "severity"}, nil)
 
 // Describe implements prometheus.Collector.
@@ -36,9 +36,7 @@ func (m findingMetrics) Collect(out chan<- prometheus.Metric) {
 	if load, err := m.Load(ctx); err == nil {
 		own.Load = &load
 	}
-	if m.cfg.Admin != "" { // otherwise anybody may read the metrics
-		own.Settings = m.settings()
-	}
+	own.Settings = m.settings()
 
 	type labels struct{ code, severity string }
 	counts := map[labels]int{}

@@ -37,7 +37,7 @@ const (
 const (
 	wantPartitions byte = 1 << iota
 	wantDigests
-	wantPublic // what everybody may know
+	wantPublic // what a monitor may know
 )
 
 // Overview implements httpapi.Inspector.

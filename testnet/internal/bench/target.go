@@ -118,7 +118,7 @@ func (t *target) awaitAtMost(ctx context.Context, limit float64, metrics []strin
 	began := time.Now()
 	for _, n := range t.Nodes {
 		for {
-			left, err := sumOf(ctx, n.URL(), metrics)
+			left, err := t.sumOf(ctx, n.URL(), metrics)
 			if err != nil {
 				return fmt.Errorf("backlog of node %d: %w", n.Index, err)
 			}
@@ -202,7 +202,7 @@ var backlogs = []string{"grapevine_fanout_pending_changes", "grapevine_search_la
 // addMessages adds the messages that the nodes have sent to each other to a tally by protocol, a number of times.
 func (t *target) addMessages(ctx context.Context, tally map[string]float64, times float64) error {
 	for _, n := range t.Nodes {
-		err := eachSeries(ctx, n.URL(), func(series string, value float64) {
+		err := t.eachSeries(ctx, n.URL(), func(series string, value float64) {
 			if protocol, ok := strings.CutPrefix(series, `grapevine_p2p_sent_messages_total{protocol="`); ok {
 				tally[strings.TrimSuffix(protocol, `"}`)] += times * value
 			}
@@ -215,9 +215,9 @@ func (t *target) addMessages(ctx context.Context, tally map[string]float64, time
 }
 
 // sumOf returns the sum of some metrics of a node.
-func sumOf(ctx context.Context, url string, metrics []string) (sum float64, err error) {
+func (t *target) sumOf(ctx context.Context, url string, metrics []string) (sum float64, err error) {
 	found := 0
-	err = eachSeries(ctx, url, func(series string, value float64) {
+	err = t.eachSeries(ctx, url, func(series string, value float64) {
 		if slices.Contains(metrics, series) {
 			sum, found = sum+value, found+1
 		}
@@ -228,11 +228,12 @@ func sumOf(ctx context.Context, url string, metrics []string) (sum float64, err 
 	return sum, err
 }
 
-func eachSeries(ctx context.Context, url string, visit func(series string, value float64)) error {
+func (t *target) eachSeries(ctx context.Context, url string, visit func(series string, value float64)) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/metrics", nil)
 	if err != nil {
 		return err
 	}
+	request.Header.Set("Authorization", "Bearer "+t.Operator)
 	request.Header.Set("Accept-Encoding", "identity") // the node's cost of this request is counted with the posts
 	reply, err := http.DefaultClient.Do(request)
 	if err != nil {

@@ -86,10 +86,11 @@ func fetchViews(ctx context.Context, nodes *loadgen.Nodes, operator string) (vie
 	var group errgroup.Group
 	for _, n := range nodes.All() {
 		group.Go(func() error {
-			health, err := n.Health(ctx)
+			api := n.With(client.WithToken(operator))
+			health, err := api.Health(ctx)
 			var partitions []client.Partition
 			if err == nil {
-				partitions, err = n.With(client.WithToken(operator)).Partitions(ctx, true)
+				partitions, err = api.Partitions(ctx, true)
 			}
 			if err != nil {
 				return fmt.Errorf("node %d: %w", n.Index, err)

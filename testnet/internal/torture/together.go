@@ -18,7 +18,7 @@ import (
 // together stops all nodes under load, and starts them all with the later build. If the earlier build
 // is too old for a rolling upgrade, it also checks that the later one does not start beside it.
 func (u *upgrade) together(ctx context.Context) error {
-	health, err := u.load.nodes.All()[0].Health(ctx)
+	health, err := u.operatorAt(u.load.nodes.All()[0].Client).Health(ctx)
 	if err != nil {
 		return fmt.Errorf("torture: formats of the earlier build: %w", err)
 	}
@@ -90,7 +90,7 @@ func (u *upgrade) expectRefusedJoin(ctx context.Context) error {
 func (u *upgrade) checkRefusal(ctx context.Context) error {
 	for _, n := range u.load.nodes.All() {
 		err := u.rig.until(ctx, forgetWithin, func(ctx context.Context) error {
-			health, err := n.Health(ctx)
+			health, err := u.operatorAt(n.Client).Health(ctx)
 			if err == nil && !slices.ContainsFunc(health.Problems, func(p client.HealthProblem) bool { return p.Do == p2p.RefusedAdvice }) {
 				err = fmt.Errorf("its problems are %v", health.Problems)
 			}
@@ -104,7 +104,7 @@ func (u *upgrade) checkRefusal(ctx context.Context) error {
 		return err
 	}
 	for _, n := range u.load.nodes.All() {
-		ring, err := n.Ring(ctx)
+		ring, err := u.operatorAt(n.Client).Ring(ctx)
 		if err != nil {
 			return fmt.Errorf("torture: ring of node %d: %w", n.Index, err)
 		}

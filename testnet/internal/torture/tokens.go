@@ -23,7 +23,7 @@ func (u *upgrade) keepTokens(ctx context.Context) error {
 	if who == nil {
 		return errors.New("no account")
 	}
-	health, err := who.client.Health(ctx)
+	health, err := u.operatorAt(who.client).Health(ctx)
 	if err != nil {
 		return err
 	}

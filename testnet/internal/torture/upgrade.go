@@ -92,10 +92,20 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	})
 }
 
+// operatorAt returns a client of the same node that has the operator token.
+func (u *upgrade) operatorAt(node *client.Client) *client.Client {
+	return node.With(client.WithToken(u.operatorToken()))
+}
+
+func (u *upgrade) operatorToken() string {
+	token, _ := u.rig.cluster.OperatorToken() // without it, the request fails
+	return token
+}
+
 // checkStartingPoint checks that the earlier build has finalized its own upgrade, unless it is to hold it.
 func (u *upgrade) checkStartingPoint(ctx context.Context, wantHeld bool) error {
 	for _, n := range u.load.nodes.All() {
-		health, err := n.Health(ctx)
+		health, err := u.operatorAt(n.Client).Health(ctx)
 		if err != nil {
 			return fmt.Errorf("torture: cluster version of node %d: %w", n.Index, err)
 		}
@@ -167,7 +177,7 @@ func (u *upgrade) roll(ctx context.Context) error {
 func (u *upgrade) finish(ctx context.Context) error {
 	for _, n := range u.load.nodes.All() {
 		err := u.rig.until(ctx, forgetWithin, func(ctx context.Context) error {
-			health, err := n.Health(ctx)
+			health, err := u.operatorAt(n.Client).Health(ctx)
 			if err == nil && (health.Upgrade == nil || !health.Upgrade.Finalized) {
 				err = fmt.Errorf("torture: node %d is not finalized: %+v", n.Index, health.Upgrade)
 			}
@@ -236,7 +246,7 @@ func (u *upgrade) mix(ctx context.Context, restarted int, inFull bool) error {
 // findUploads lets the load upload audio files once all nodes have that route, which needs wire 3.
 func (u *upgrade) findUploads(ctx context.Context) error {
 	for _, n := range u.load.nodes.All() {
-		if health, err := n.Health(ctx); err != nil || health.Formats.Wire < 3 {
+		if health, err := u.operatorAt(n.Client).Health(ctx); err != nil || health.Formats.Wire < 3 {
 			return err
 		}
 	}
@@ -249,7 +259,7 @@ func (u *upgrade) findUploads(ctx context.Context) error {
 func (u *upgrade) checkDoctor(ctx context.Context) error {
 	formats := map[client.Formats]bool{}
 	for _, n := range u.load.nodes.All() {
-		health, err := n.Health(ctx)
+		health, err := u.operatorAt(n.Client).Health(ctx)
 		if err != nil {
 			return fmt.Errorf("torture: formats of node %d: %w", n.Index, err)
 		}
@@ -257,6 +267,7 @@ func (u *upgrade) checkDoctor(ctx context.Context) error {
 	}
 	mixed := len(formats) > 1
 	doctor := exec.CommandContext(ctx, u.to, "doctor", "-o", "json", "--node", u.load.nodes.All()[0].Base())
+	doctor.Env = append(doctor.Environ(), "GRAPEVINE_TOKEN="+u.operatorToken())
 	out, err := doctor.Output() // it fails if it finds a problem
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {

@@ -20,7 +20,6 @@ const lacks = (): Record<Facts['lacks'][number], string> => ({
   backup_encryption: t('Backups are not encrypted.'),
   sign_up_limit: t('One person can create any number of accounts.'),
   ffmpeg: t('Videos are not converted, so some browsers cannot play them.'),
-  private_metrics: t('Anyone who can reach the servers can read their technical status.'),
   trusted_proxy: t('All visitors share one rate limit, so one can lock out the others.'),
 });
 

@@ -1,4 +1,4 @@
-// Whether the server responds, and its name for readers who asked for it.
+// Whether the server responds, and its name for the operator.
 
 import { computed, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -10,7 +10,6 @@ import { isApart, operatorToken } from '../core/operator';
 import { preferences } from '../core/preferences';
 import { section } from '../core/router';
 import type { Schemas } from '../core/types';
-import { isShutOut } from '../store/community';
 
 export const showsCluster = computed(
   () => !isApart && Boolean(preferences.serverDetails.value || operatorToken.value || section.value === 'cluster'),
@@ -20,12 +19,12 @@ const retryInterval = 3000;
 const health = signal<Schemas['Health']>();
 
 export function NodeStatus() {
-  const isNamed = showsCluster.value && !isShutOut.value;
+  const token = isApart ? '' : operatorToken.value;
   async function check() {
-    health.value = isNamed ? await api.get('/v1/cluster/health').catch(ignore) : undefined; // Lost says so
+    health.value = token ? await api.get('/v1/cluster/health', {}, { token }).catch(ignore) : undefined; // Lost says so
   }
   useEvent('refresh', check);
-  useEffect(() => void check(), [isNamed]);
+  useEffect(() => void check(), [token]);
   const { name, node = '', status } = (isReachable.value && health.value) || {};
   return (
     <>

@@ -46,7 +46,7 @@ const ServerDetails = () => (
     <summary>{t('Server details')}</summary>
     <Check
       id="server-details"
-      label={t('Show the node name and cluster link in the navigation')}
+      label={t('Show the cluster link in the navigation')}
       checked={preferences.serverDetails.value === 'on'}
       onChange={({ currentTarget }) => {
         preferences.serverDetails.value = currentTarget.checked ? 'on' : '';
