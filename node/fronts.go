@@ -94,7 +94,7 @@ func (n *Node) apiConfig(s integrationParts, b backupParts, d discoveryParts) ht
 		Rotation: n.keeper, Upgrade: n.upgrade, ClusterSettings: n.settings, JoinTokens: n.joinTokens,
 		SendsEmail:    func() bool { return n.settings.Current().SMTP != "" },
 		SendTestEmail: func(ctx context.Context, to string) error { return n.sendTestEmail(ctx, s.mail, to) },
-		Secrets:       n.secrets, Log: n.log, Metrics: n.metrics,
+		Secrets:       n.secrets, Log: gateway.WithoutAddresses(n.log), Metrics: n.metrics,
 		Process: append(prometheus.Gatherers{n.summaries}, n.deps.Process...),
 	}
 }

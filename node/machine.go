@@ -23,6 +23,7 @@ import (
 	"grapevine/node/certs"
 	"grapevine/node/config"
 	"grapevine/node/front/dns"
+	"grapevine/node/front/gateway"
 	"grapevine/node/join"
 	"grapevine/node/ops/finding"
 	"grapevine/node/rotation"
@@ -252,7 +253,7 @@ func (m *Machine) serveS3(cfg config.Config) (err error) {
 			m.store.NoteUse() // so that background work yields
 			return m.whyClosed()
 		}
-		err := m.deps.S3.Serve(ctx, m.s3, cfg.MaxInFlight, m.objects, m.policy, admit, m.log)
+		err := m.deps.S3.Serve(ctx, m.s3, cfg.MaxInFlight, m.objects, m.policy, admit, gateway.WithoutAddresses(m.log))
 		if err != nil {
 			m.log.Error("the S3 server stopped", "error", err)
 		}
@@ -267,7 +268,7 @@ func (m *Machine) answerDNS(cfg config.Config, metrics prometheus.Registerer) er
 		return nil
 	}
 	server, err := dns.New(dns.Config{
-		Listen: cfg.DNS, Name: cfg.DNSName, Nodes: m.healthy, Log: m.log, Metrics: metrics,
+		Listen: cfg.DNS, Name: cfg.DNSName, Nodes: m.healthy, Log: gateway.WithoutAddresses(m.log), Metrics: metrics,
 	})
 	if err != nil {
 		return fmt.Errorf("--dns: %w", err)

@@ -17,6 +17,7 @@ func (n *Node) makeMail() (*mail.Service, error) {
 	cfg := mail.Config{
 		PasswordFile: n.cfg.SMTPPasswordFile, Templates: n.cfg.MailTemplates, PublicURL: n.cfg.PublicURL,
 		Dial: n.deps.DialMail, Secrets: n.secrets, Jobs: n.jobs, Now: n.deps.Now, Log: n.log,
+		LogsMail:      n.cfg.UnsafeLogMail,
 		ExpectsServer: func() bool { e := n.settings.Current(); return e.SMTP != "" || e.IsInherited("smtp") },
 	}
 	service, err := mail.New(cfg)

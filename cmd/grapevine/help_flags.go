@@ -36,7 +36,7 @@ func flagSections() []flagSection {
 		}},
 		{"Requests to other servers", []string{"link-previews", "webhook-allow-private"}},
 		{"Restarts and upgrades", []string{"drain-seconds", "hold-upgrade"}},
-		{"Logs, traces and tests", []string{"log-level", "log-format", "otlp-endpoint", "unsafe-faults"}},
+		{"Logs, traces and tests", []string{"log-level", "log-format", "otlp-endpoint", "unsafe-faults", "unsafe-log-mail"}},
 
 		{"Who can read and join", []string{
 			"sign-up", "members-only", "require-email", "proof-of-work", "approval-when-unattended",

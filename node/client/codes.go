@@ -70,6 +70,7 @@ const (
 	CodeSSOUnavailable           = social.CodeSSOUnavailable
 	CodeSSOAlreadyLinked         = social.CodeSSOAlreadyLinked
 	CodeEmailCodeInvalid         = social.CodeEmailCodeInvalid
+	CodeEmailNotSetUp            = social.CodeEmailNotSetUp
 	CodeSignUpClosed             = social.CodeSignUpClosed
 	CodeSignUpRefused            = social.CodeSignUpRefused
 	CodeInviteRequired           = social.CodeInviteRequired

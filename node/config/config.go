@@ -60,7 +60,7 @@ type Config struct {
 	WebhookAllowPrivate bool `name:"webhook-allow-private" help:"Allow webhooks, push messages, link previews and federation to reach loopback and private network addresses. By default only public addresses are allowed."`
 	LinkPreviews        bool `name:"link-previews" help:"Enable link previews: the cluster fetches the title, description and image of the page that a new post links to. Off by default."`
 
-	SMTP             string `name:"smtp" placeholder:"URL" help:"SMTP server for email such as password resets: smtp://USER@HOST:587, which must support STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default email is written to the log, so anyone who can read the log can reset passwords."`
+	SMTP             string `name:"smtp" placeholder:"URL" help:"SMTP server for email such as password resets: smtp://USER@HOST:587, which must support STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. Without it no email is sent, and only grapevine user reset resets a password."`
 	SMTPPasswordFile string `name:"smtp-password-file" placeholder:"FILE" help:"File with the password of the user in --smtp."`
 	MailFrom         string `name:"mail-from" placeholder:"ADDRESS" help:"Sender of email, such as 'Our Town <hello@example.org>'."`
 	MailTemplates    string `name:"mail-templates" placeholder:"DIR" help:"Directory with custom email templates: confirm.txt, reset.txt, moderated.txt, security.txt or staff.txt. Each is a Go template whose first line is the subject."`
@@ -91,6 +91,7 @@ type Config struct {
 	LogFormat string `name:"log-format" enum:"text,json" default:"text" placeholder:"FORMAT" help:"Log format: text or json."`
 
 	UnsafeFaults bool `name:"unsafe-faults" help:"Allow the operator to cut or slow down links to other nodes. For tests only."`
+	UnsafeLogMail bool `name:"unsafe-log-mail" help:"Without --smtp, write email to the log. Anyone who can read the log can then take over accounts. For tests only."`
 
 	// OnReady, when not nil, is called once, when the node begins to serve.
 	OnReady func(Ready)

@@ -120,7 +120,7 @@ func (a *api) endStream(x *exchange, err error) {
 	switch {
 	case err == nil:
 	case x.Status() != 0:
-		a.Log.Warn("stream interrupted", "request", x.ID(), "path", x.Route(), "error", err)
+		a.Log.Warn("stream interrupted", "request", x.ID(), "route", x.Route(), "error", err)
 		panic(http.ErrAbortHandler) // aborting the connection shows the client that the reply is incomplete
 	default:
 		x.Fail(err)

@@ -16,7 +16,6 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	a.setUp()
 	rt, path := a.routeOf(r), r.URL.Path
 	p := rt.policy
-	p.LogPath = loggedPath(r)
 	if !isVersioned(path) {
 		// Operators need the console most when the node is busy. Its views have no routes: see noRoute.
 		p.Exempt, p.MaxBody = p.Exempt || console.IsView(path) || console.IsFile(path), 0

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -34,7 +35,7 @@ func TestProfilesAreOperatorOnly(t *testing.T) {
 	}
 }
 
-func TestRequestsAreLoggedWithIDAndWithoutQuery(t *testing.T) {
+func TestRequestsAreLoggedByRouteWithoutPathQueryOrAddress(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	a, _ := newAPI(t, func(c *Config) {
@@ -42,14 +43,14 @@ func TestRequestsAreLoggedWithIDAndWithoutQuery(t *testing.T) {
 	})
 	send(a, "GET", "/v1/users/@alice?limit=1&secret=hidden", "", "X-Request-Id", "request-7")
 	var line struct {
-		Level, Request, Method, Path, Route, Client string
-		Status                                      int
+		Level, Request, Method, Route string
+		Status                        int
 	}
 	if err := json.Unmarshal(bytes.TrimSpace(out.Bytes()), &line); err != nil {
 		t.Fatalf("%v: %s", err, out.String())
 	}
-	if line.Level != "DEBUG" || line.Request != "request-7" || line.Method != "GET" || line.Path != "/v1/users/@alice" ||
-		line.Route != "/v1/users/{user}" || line.Status != http.StatusOK || line.Client == "" || strings.Contains(out.String(), "hidden") {
+	if line.Level != "DEBUG" || line.Request != "request-7" || line.Method != "GET" || line.Status != http.StatusOK ||
+		line.Route != "/v1/users/{user}" || regexp.MustCompile(`hidden|alice|192\.0\.2`).Match(out.Bytes()) {
 		t.Errorf("logged %s", out.String())
 	}
 }

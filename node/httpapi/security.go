@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"net/http"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -46,16 +45,6 @@ const (
 	confirmationsPath = "/v1/email-confirmations/"
 )
 
-// loggedPath returns the path of a request with any secret code masked.
-func loggedPath(r *http.Request) string {
-	for _, path := range []string{resetsPath, confirmationsPath} {
-		if strings.HasPrefix(r.URL.Path, path) {
-			return path + "{code}"
-		}
-	}
-	return r.URL.Path
-}
-
 func (a *api) recoveryRoutes() {
 	tags := []string{"security"}
 	register(a, account, huma.Operation{
@@ -91,7 +80,7 @@ func (a *api) recoveryRoutes() {
 		OperationID: "ask-for-reset", Method: http.MethodPost, Path: "/v1/password-resets", Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary:     "Request a password reset code by email",
 		Description: "The response is the same whether or not the account or address exists. The code is valid for an hour.",
-		Errors:      []int{http.StatusInsufficientStorage},
+		Errors:      []int{http.StatusConflict, http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body apitypes.LostPassword }) (*struct{}, error) {
 		return nil, a.Security.AskForReset(ctx, in.Body.Username, in.Body.Email)
 	})

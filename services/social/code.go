@@ -153,6 +153,8 @@ const (
 	CodeSSOAlreadyLinked Code = "sso_already_linked"
 	// CodeEmailCodeInvalid means that the code for a reset or a confirmation is wrong, used or expired.
 	CodeEmailCodeInvalid Code = "email_code_invalid"
+	// CodeEmailNotSetUp means that the community has no mail server, so a reset code must come from an admin.
+	CodeEmailNotSetUp Code = "email_not_set_up"
 )
 
 // Sign-ups: These come from signing up, and from changing a username or an email address.

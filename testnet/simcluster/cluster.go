@@ -126,6 +126,7 @@ func (c *Cluster) Start(i int) {
 	n := c.Nodes[i]
 	cfg := config.Default("unused")
 	cfg.PartitionBits, cfg.Copies = 3, cmp.Or(c.Layout.Copies, cfg.Copies)
+	cfg.UnsafeLogMail = true
 	cfg.MinCopies = cmp.Or(c.Layout.MinCopies, cfg.MinCopies)
 	if i == 0 && c.Layout.Bare {
 		cfg.Weight = 0

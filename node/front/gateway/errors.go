@@ -189,7 +189,8 @@ func (x *Exchange) classify(err error) *Error {
 	case entry >= 0:
 		return NewError(causes[entry].class, "", causes[entry].detail)
 	}
-	x.gateway.cfg.Log.Error("request failed", "request", x.ID(), "method", x.Request.Method, "path", x.logPath(), "error", err)
+	x.gateway.cfg.Log.Error("request failed",
+		"request", x.ID(), "method", x.Request.Method, "route", x.Route(), "error", err)
 	return internalError()
 }
 

@@ -213,7 +213,7 @@ func (x *Exchange) finish() {
 	p := recover()
 	if p != nil && p != http.ErrAbortHandler {
 		x.gateway.cfg.Log.Error("handler panicked", "request", x.ID(), "method", x.Request.Method,
-			"path", x.logPath(), "panic", p, "stack", string(debug.Stack()))
+			"route", x.Route(), "panic", p, "stack", string(debug.Stack()))
 	}
 	begun := x.status != 0
 	if p != nil && !begun {

@@ -62,8 +62,8 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	// Cluster may be nil; then every request is served where it arrives.
 	Cluster *Cluster
-	// Log receives requests and errors; nil means slog.Default(). Queries, headers and bodies
-	// are never logged.
+	// Log receives requests and errors; nil means slog.Default(). Paths, queries, headers, bodies
+	// and the addresses of clients are never logged.
 	Log *slog.Logger
 	// Tracer and Metrics may be nil.
 	Tracer  *trace.Tracer
@@ -129,8 +129,6 @@ type Policy struct {
 	// Token is a bearer token that the front found elsewhere in the request. The
 	// Authorization header takes precedence.
 	Token string
-	// LogPath replaces the path in logs, for one that contains a secret.
-	LogPath string
 }
 
 // Gateway is shared by the fronts of a node, so that they share its limits.
@@ -149,7 +147,7 @@ type Gateway struct {
 func New(cfg Config) (*Gateway, error) {
 	cfg.MaxInFlight = cmp.Or(cfg.MaxInFlight, DefaultMaxInFlight)
 	cfg.Timeout = cmp.Or(cfg.Timeout, DefaultTimeout)
-	cfg.Log = cmp.Or(cfg.Log, slog.Default())
+	cfg.Log = WithoutAddresses(cmp.Or(cfg.Log, slog.Default()))
 	compress, err := gzhttp.NewWrapper(gzhttp.ContentTypes([]string{"application/json", "text/html", "application/rss+xml"}), gzhttp.CompressionLevel(gzip.BestSpeed))
 	if err != nil {
 		return nil, fmt.Errorf("gateway: set up compression: %w", err)
@@ -202,7 +200,7 @@ func Server(h http.Handler, log *slog.Logger) *http.Server {
 		WriteTimeout:      StallTimeout,
 		IdleTimeout:       IdleTimeout,
 		MaxHeaderBytes:    MaxHeader,
-		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+		ErrorLog:          slog.NewLogLogger(WithoutAddresses(log).Handler(), slog.LevelDebug),
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			return context.WithValue(ctx, connectionKey{}, c)
 		},

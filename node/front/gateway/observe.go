@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
@@ -47,9 +46,9 @@ func (x *Exchange) observe(took time.Duration) {
 	}
 	if ctx := x.Request.Context(); g.cfg.Log.Enabled(ctx, level) {
 		g.cfg.Log.LogAttrs(context.WithoutCancel(ctx), level, "request",
-			slog.String("request", x.ID()), slog.String("method", method), slog.String("path", x.logPath()),
+			slog.String("request", x.ID()), slog.String("method", method),
 			slog.String("route", route), slog.Int("status", x.status), slog.Int64("bytes", x.written),
-			slog.Duration("took", took), slog.String("client", x.ClientAddress()), slog.String("protocol", x.Request.Proto))
+			slog.Duration("took", took), slog.String("protocol", x.Request.Proto))
 	}
 	if x.span == nil {
 		return
@@ -64,11 +63,8 @@ func (x *Exchange) observe(took time.Duration) {
 		trace.Attribute{Key: "http.response.status_code", Value: x.status})
 }
 
-// logPath omits the query, which may contain a token or a user's search terms.
-func (x *Exchange) logPath() string { return cmp.Or(x.policy.LogPath, x.Request.URL.Path) }
-
 // Route returns the path of the pattern that the request matched, or "none". Unlike paths, routes
-// are limited in number.
+// are limited in number, and hold no codes or names, so they may be logged.
 func (x *Exchange) Route() string {
 	if _, pattern, ok := strings.Cut(x.Request.Pattern, " "); ok {
 		return pattern

@@ -88,9 +88,6 @@ func (f *Front) Policy(r *http.Request) gateway.Policy {
 	if r.Method == http.MethodPost {
 		p.MaxBody = maxForm
 	}
-	if before, _, hasCode := strings.Cut(r.URL.Path, "/invite/"); hasCode {
-		p.LogPath = before + "/invite/{code}"
-	}
 	return p
 }
 

@@ -113,7 +113,7 @@ func (g *Gateway) failed(ctx fiber.Ctx, err error) error {
 	if errors.As(err, &unread) {
 		answer = s3err.APIError{Code: "InvalidRequest", Description: unread.Message, HTTPStatusCode: unread.Code}
 	} else {
-		g.cfg.Log.Error("an S3 request failed", "method", ctx.Method(), "path", ctx.Path(), "error", err)
+		g.cfg.Log.Error("an S3 request failed", "method", ctx.Method(), "error", err)
 	}
 	return refuse(ctx, answer)
 }

@@ -38,7 +38,7 @@ func risks() []risk {
 		},
 	}, {
 		finding.NoEmail.Found("there is no SMTP server: members get no email, " +
-			"and password reset codes are written to the log"),
+			"and cannot reset their passwords by themselves"),
 		without("smtp"),
 	}, {
 		finding.NoBackups.Found("there are no scheduled backups: replicas do not protect against mistakes, " +

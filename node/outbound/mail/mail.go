@@ -1,5 +1,5 @@
-// Package mail sends the cluster's email through an SMTP server or, without one, writes it to the
-// log.
+// Package mail sends the cluster's email through an SMTP server. Without one it refuses password resets, and
+// drops the rest.
 //
 // Mail waits in a job queue, so it survives the loss of the node that accepted it. Messages contain
 // codes that give access to accounts. So the queue belongs to no account, which keeps it out of the
@@ -50,8 +50,10 @@ type Config struct {
 	From         string
 	Templates    string // a directory whose files override the built-in templates
 	PublicURL    string // the console's public URL; without it, messages have codes but no links
-	// ExpectsServer, if it reports true without a server, keeps mail in the queue and its codes out of the log.
+	// ExpectsServer, if it reports true without a server, keeps mail in the queue.
 	ExpectsServer func() bool
+	// LogsMail writes mail to the log while there is no server, with its addresses and codes. It is for tests.
+	LogsMail bool
 	// Dial connects to the server; nil means over TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
@@ -64,7 +66,7 @@ type Config struct {
 // Service sends e-mail. It is safe for concurrent use.
 type Service struct {
 	cfg       Config
-	server    atomic.Pointer[server] // nil if mail is logged
+	server    atomic.Pointer[server] // nil if there is none
 	templates map[string]*template.Template
 	cipher    secrets.Cipher
 	local     chan task
@@ -108,7 +110,7 @@ func (s *Service) PrepareServer(cfg Config) (use func(), err error) {
 	return func() { s.server.Store(next) }, err
 }
 
-// currentServer returns nil if mail is logged.
+// currentServer returns nil if there is none.
 func (s *Service) currentServer() *server {
 	server := s.server.Load()
 	if server == nil && s.cfg.ExpectsServer != nil && s.cfg.ExpectsServer() {
@@ -127,7 +129,7 @@ func (s *Service) SendTest(ctx context.Context, to string) error {
 	}
 	server := s.currentServer()
 	if server == nil {
-		return social.Errorf(social.Conflict, "this node has no mail server, so it writes emails to its log; set smtp")
+		return social.Errorf(social.Conflict, "this node has no mail server; set smtp")
 	}
 	ctx, cancel := context.WithTimeout(ctx, testTime)
 	defer cancel()
@@ -138,9 +140,22 @@ func (s *Service) SendTest(ctx context.Context, to string) error {
 	return nil
 }
 
-// Send queues a message for sending.
+// errNoServer refuses a password reset, which would never arrive.
+var errNoServer = social.Errorf(social.Conflict, "this community cannot send email; ask an admin for a reset code, "+
+	"which `grapevine user reset NAME` prints").WithCode(social.CodeEmailNotSetUp)
+
+// isOff reports whether mail has nowhere to go.
+func (s *Service) isOff() bool { return s.currentServer() == nil && !s.cfg.LogsMail }
+
+// Send queues a message for sending. Without a server it fails for a reset, with social.CodeEmailNotSetUp, and drops
+// any other message, since the action that caused it stands without it.
 func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
-	if m.Once == "" {
+	switch isOff := s.isOff(); {
+	case isOff && m.Template == social.MailReset:
+		return errNoServer
+	case isOff:
+		return nil
+	case m.Once == "":
 		return s.submit(ctx, task{Message: &m})
 	}
 	// Only the queue knows what other nodes have sent. If it is out of reach, this node sends the
@@ -154,7 +169,11 @@ func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
 
 // SendReset queues a request to send the messages that Worker.Resets returns. That is called later,
 // so the caller cannot tell whether there are any. The languages of the request come before the account's.
+// Without a server it fails like Send.
 func (s *Service) SendReset(ctx context.Context, username, address string) error {
+	if s.isOff() {
+		return errNoServer
+	}
 	return s.submit(ctx, task{Username: username, Address: address, Languages: social.RequestLanguages(ctx)})
 }
 
@@ -214,7 +233,7 @@ func (s Worker) Work(ctx context.Context, _ social.Identity, job social.LeasedJo
 	}
 	if errors.Is(err, errRefused) || err != nil && job.Attempt >= attempts {
 		s.cfg.Log.Error("an email was not sent", "attempts", job.Attempt, "error", err)
-		err = social.Errorf(social.Invalid, "not sent; see the node logs") // the underlying error may contain the address
+		err = social.Errorf(social.Invalid, "not sent; see the node logs")
 	}
 	return nil, err
 }
@@ -276,10 +295,13 @@ func (s *Service) deliver(ctx context.Context, id string, m social.MailMessage) 
 	if err != nil {
 		return errors.Join(errRefused, err)
 	}
-	server := s.currentServer()
-	if server == nil {
-		s.cfg.Log.Warn("logging an email because --smtp is not set", "to", m.To, "subject", subject, "code", m.Code, "text", body)
-		return nil
+	if server := s.currentServer(); server != nil {
+		return withoutAddresses(s.send(ctx, server, id, m.To, subject, body))
 	}
-	return s.send(ctx, server, id, m.To, subject, body)
+	if !s.cfg.LogsMail {
+		return errors.New("this node has no mail server") // the next attempt may be another node's
+	}
+	s.cfg.Log.Warn("logging an email because of --unsafe-log-mail",
+		"to", m.To, "subject", subject, "code", m.Code, "text", body)
+	return nil
 }

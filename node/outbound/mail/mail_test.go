@@ -287,3 +287,14 @@ func TestATestEmailIsSentAtOnceOrFailsWithTheServersAnswer(t *testing.T) {
 		}
 	})
 }
+
+func TestTheErrorOfAnAttemptNamesNoAddress(t *testing.T) {
+	t.Parallel()
+	withFixture(t, mail.Config{}, func(t *testing.T, w *fixture) {
+		w.replies = map[string]string{"RCPT": "450 4.2.1 <ada@example.org> is busy"}
+		_, err := w.Work(t.Context(), social.Identity{}, social.LeasedJob{Payload: w.jobs[0].Payload, Attempt: 1})
+		if text := fmt.Sprint(err); !strings.Contains(text, "is busy") || strings.Contains(text, "@") {
+			t.Errorf("the job queue logs and stores %q", text)
+		}
+	})
+}

@@ -61,10 +61,22 @@ func blamesAddress(code int, reply string) bool {
 	return addressStatus.MatchString(reply) || isForMailbox && !policyStatus.MatchString(reply)
 }
 
+// withoutAddresses returns an error that may be logged and stored, or nil for nil.
 func withoutAddresses(err error) error {
-	text, _, _ := strings.Cut(err.Error(), ", affected ")
-	return errors.New(anAddress.ReplaceAllString(text, "ADDRESS"))
+	if err == nil {
+		return nil
+	}
+	return masked{err}
 }
+
+type masked struct{ cause error }
+
+func (m masked) Error() string {
+	text, _, _ := strings.Cut(m.cause.Error(), ", affected ")
+	return anAddress.ReplaceAllString(text, "ADDRESS")
+}
+
+func (m masked) Unwrap() error { return m.cause }
 
 func (s *Service) settings(context.Context) string {
 	if server := s.server.Load(); server != nil {

@@ -94,15 +94,18 @@ func (s *Service) mailPassword(ctx context.Context, a account, entered string) e
 	if !schema.IsSet(a.credential, schema.FieldMailPassword) || a.Email == "" || a.PHC != "" && !isBcrypt(a.PHC) {
 		return errWrongLogin
 	}
+	var refusal error = errNoPassword
 	if s.limitShared(ctx, tooManyEmails, toMailbox(a.Email)) == nil {
-		if err := s.mail.SendReset(ctx, a.user.Name(), ""); err != nil {
+		if err := s.mail.SendReset(ctx, a.user.Name(), ""); social.CodeOf(err) == social.CodeEmailNotSetUp {
+			refusal = err
+		} else if err != nil {
 			return err
 		}
 	}
 	if name, _ := cutName(entered); name != a.user.Name() || s.membersOnly() { // who is a member is private then
 		return errWrongLogin
 	}
-	return errNoPassword
+	return refusal
 }
 
 // ImportedGrant returns a token for the access that an account gave to an app, and the mutation that makes it valid.

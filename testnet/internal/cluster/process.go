@@ -96,6 +96,7 @@ func spawn(binary string, node Node, args, env []string, log, out string) (*chil
 	// load.
 	cmd.Env = append([]string{fmt.Sprint("GRAPEVINE_CACHE_MB=", cacheMB())}, os.Environ()...) // the last value counts
 	cmd.Env = append(cmd.Env, fmt.Sprintf("GRAPEVINE_NAME=node%d", node.Index), "GRAPEVINE_S3="+node.S3, "GRAPEVINE_POSTS_PER_MINUTE=0")
+	cmd.Env = append(cmd.Env, "GRAPEVINE_UNSAFE_LOG_MAIL=true")
 	cmd.Env = append(cmd.Env, env...)
 	cmd.Stdout, cmd.Stderr = outFile, logFile
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

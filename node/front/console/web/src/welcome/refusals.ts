@@ -17,6 +17,7 @@ function anywhere({ status, code }: Problem) {
   if (status === 429) return t('Too many attempts. Wait a few minutes and try again.');
   if (status === 503) return t('The server is busy. Try again in a moment.');
   if (code === 'email_code_invalid') return t('This code is invalid, used or expired. Request a new one.');
+  if (code === 'email_not_set_up') return noEmail();
   return undefined;
 }
 
