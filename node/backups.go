@@ -42,13 +42,14 @@ type backupSettings struct {
 	to, keyID, key, recipients string
 	every                      time.Duration
 	keep                       int
-	withoutFiles               bool
+	withoutFiles, unencrypted  bool
 }
 
 // startBackups takes part in scheduled backups while they are configured.
 func (n *Node) startBackups(gatherer *operator.Gatherer) (*backups.Worker, error) {
 	scheduled := backups.New(backups.Config{
 		Spool: n.cfg.Data, Take: gatherer.BackUp, Cluster: gatherer.Cluster, State: gatherer.State,
+		Secrets: n.secrets, Version: n.version,
 		// A node with a full disk does not catch up, and reads from the other owners.
 		Able:      func() bool { return n.store.Active() || n.deps.Engine.Stats().ReadOnly },
 		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now, Log: n.log, Metrics: n.metrics,
@@ -65,7 +66,10 @@ func (n *Node) startBackups(gatherer *operator.Gatherer) (*backups.Worker, error
 	}
 	n.schedule(task)
 	return scheduled, n.settings.Watch(config.Backups, func(e *settings.Effective) (func(), error) {
-		next := backupSettings{e.BackupTo, e.BackupKeyID, e.BackupKey, strings.Join(e.BackupRecipients, ","), e.BackupEvery, e.BackupKeep, e.BackupWithoutFiles}
+		next := backupSettings{
+			e.BackupTo, e.BackupKeyID, e.BackupKey, strings.Join(e.BackupRecipients, ","),
+			e.BackupEvery, e.BackupKeep, e.BackupWithoutFiles, e.BackupUnencrypted,
+		}
 		if next == used || e.Edge {
 			return func() {}, nil
 		}
@@ -88,6 +92,7 @@ func (n *Node) backupChange(e *settings.Effective) (func(*backups.Config), error
 	}
 	return func(c *backups.Config) {
 		c.Storage, c.Location, c.Every, c.Keep, c.Recipients, c.Block = storage, e.BackupTo, e.BackupEvery, e.BackupKeep, recipients, n.blocks.Get
+		c.Unencrypted = e.BackupUnencrypted
 		if e.BackupWithoutFiles {
 			c.Block = nil
 		}

@@ -63,13 +63,16 @@ func (m *Machine) followSecrets(keeper *rotation.Keeper) {
 
 // CurrentSecret returns the secret that the node in dir uses if it is given this one. They differ after
 // a rotation, while its secret file is out of date.
-func CurrentSecret(dir string, given config.Secret) config.Secret {
+func CurrentSecret(dir string, given config.Secret) config.Secret { return Secrets(dir, given)[0] }
+
+// Secrets returns CurrentSecret, and then the other secrets that the node knows.
+func Secrets(dir string, given config.Secret) []config.Secret {
 	saved, _ := os.ReadFile(filepath.Join(dir, keyringFile)) // without it, the node has only the given secret
 	keeper, err := rotation.Open(rotation.Config{Secret: given, Saved: saved})
 	if err != nil {
-		return given
+		return []config.Secret{given}
 	}
-	return keeper.Keyring().Load().Current()
+	return keeper.Keyring().Load().All()
 }
 
 // ResetSecret makes the stopped node in dir accept whichever secret it is given next.

@@ -31,7 +31,7 @@ func (backupVerbs) Help() string {
 writes made during the backup may be only partly included.
 
   grapevine backup monday.gvb --data a
-  grapevine backup verify monday.gvb
+  grapevine backup verify monday.gvb --data a
   grapevine backup s3://BUCKET/monday.gvb --data a
   grapevine backup - --data a | ssh safe 'cat >monday.gvb'
 
@@ -39,9 +39,8 @@ Use - for standard output or input. Bucket credentials come from AWS_ACCESS_KEY_
 AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials; for providers other than Amazon, add
 ?endpoint=URL. For scheduled backups, see grapevine node --backup-to.
 
-The file holds direct messages and password hashes, and is not encrypted unless you give --recipients
-a public key from age-keygen. Keep a copy of the cluster's secret (the file secret in a node's data
-directory) somewhere else. If you restore with the same secret, users stay logged in.`
+The file holds direct messages and password hashes, so it is encrypted. Only the cluster's secret (the
+file secret in a node's data directory) opens it: keep a copy of that somewhere else.`
 }
 
 type backupVerb struct {
@@ -49,7 +48,8 @@ type backupVerb struct {
 	File         string   `arg:"" help:"The file to create, s3://BUCKET/NAME, or - for standard output."`
 	ThisNode     bool     `help:"Back up only this node's data. Use it when the other copies are lost."`
 	WithoutFiles bool     `help:"Exclude the contents of media and other files. They will be unreadable after a restore."`
-	Recipients   []string `placeholder:"KEY,…" help:"Encrypt the backup to these age public keys (age1…)."`
+	Recipients   []string `xor:"key" placeholder:"KEY,…" help:"Encrypt the backup to these age public keys (age1…), instead of with the cluster secret."`
+	Unencrypted  bool     `xor:"key" env:"-" help:"Do not encrypt the backup. Anyone who has the file can then read direct messages."`
 }
 
 // Help implements kong.HelpProvider.
@@ -58,22 +58,26 @@ func (backupVerb) Help() string { return backupVerbs{}.Help() }
 func (v backupVerb) onOneNode() bool { return v.ThisNode }
 
 func (v *backupVerb) Run(c *console) error {
-	recipients, err := archive.ParseRecipients(v.Recipients)
-	if err != nil {
+	if _, err := archive.ParseRecipients(v.Recipients); err != nil {
 		return usage{fmt.Errorf("--recipients: %w", err)}
 	}
 	api, err := v.client(c)
 	if err != nil {
 		return err
 	}
+	options := client.BackupOptions{
+		ThisNode: v.ThisNode, WithoutFiles: v.WithoutFiles, Recipients: v.Recipients, Unencrypted: v.Unencrypted,
+	}
+	if options.Key, err = v.key(c, api); err != nil {
+		return err
+	}
 	var summary archive.Summary
-	take := func(f archive.File) (err error) {
-		options := client.BackupOptions{ThisNode: v.ThisNode, WithoutFiles: v.WithoutFiles}
-		summary, err = api.BackUp(c.ctx, f, options, c.progress("partitions"))
+	take := func(w io.Writer) (err error) {
+		summary, err = api.BackUp(c.ctx, w, options, c.progress("partitions"))
 		return err
 	}
 	if v.File == stdioName {
-		if err := archive.Stream(output{c.out}, recipients, "", take); err != nil {
+		if err := take(output{c.out}); err != nil {
 			return c.withBackupAdvice(err)
 		}
 		return nil
@@ -88,16 +92,13 @@ func (v *backupVerb) Run(c *console) error {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return withStorageAdvice(err)
 	}
-	err = kept.Write(c.ctx, name, func(w io.Writer) error {
-		if f, ok := w.(archive.File); ok && !recipients.Any() {
-			return take(f)
-		}
-		return archive.Stream(w, recipients, "", take)
-	})
-	if err != nil {
+	if err := kept.Write(c.ctx, name, take); err != nil {
 		return c.withBackupAdvice(err)
 	}
-	return c.summarize(v.File, summary)
+	if err = c.summarize(v.File, summary); options.Key != nil && !c.json {
+		fmt.Fprintln(c.out, keepTheSecret)
+	}
+	return err
 }
 
 // output reports the errors of standard output with advice.
@@ -132,20 +133,43 @@ func (c *console) withBackupAdvice(err error) error {
 }
 
 type verifyVerb struct {
+	operator `embed:""`
+	identity `embed:""`
 	File     string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
-	Identity string `placeholder:"FILE" help:"The age private key of an encrypted backup."`
+}
+
+// useDataDir implements dataDirVerb. Without a token, the directory only provides secrets.
+func (v verifyVerb) useDataDir(c *console, exactly bool) error {
+	if v.Token == "" {
+		return nil
+	}
+	return v.operator.useDataDir(c, exactly)
 }
 
 // Help implements kong.HelpProvider.
 func (verifyVerb) Help() string {
 	return `Exit code 0 means that the file, and any shared blocks that it uses, are complete and undamaged.
+With the secret or the key that opens the backup, it needs no running cluster.
 
-  grapevine backup verify monday.gvb
-  grapevine backup verify encrypted.gvb --identity backup-key.txt`
+  grapevine backup verify monday.gvb --secret-file secret
+  grapevine backup verify for-age.gvb --identity backup-key.txt`
+}
+
+// open asks the node for its keys only if a token is given instead of a secret or a key.
+func (v *verifyVerb) open(c *console) (*archive.Stored, error) {
+	var api *client.Client
+	if v.Token != "" && v.SecretFile == "" && v.Identity == "" {
+		api = c.client.With(client.WithToken(v.Token))
+	}
+	keys, err := v.keys(c, v.operator, api)
+	if err != nil {
+		return nil, err
+	}
+	return openBackup(c, v.File, keys)
 }
 
 func (v *verifyVerb) Run(c *console) error {
-	f, err := openBackup(c, v.File, v.Identity)
+	f, err := v.open(c)
 	if err != nil {
 		return err
 	}
@@ -165,6 +189,9 @@ func (v *verifyVerb) Run(c *console) error {
 // other errors unchanged.
 func withInvalidBackupAdvice(file string, err error) error {
 	switch {
+	case errors.As(err, new(*archive.SecretError)):
+		return &hinted{fmt.Errorf("%s: %w", file, err), "add --identity FILE, with the secret that the cluster had when " +
+			"the backup was made. After a rotation, that is secret.old-ID beside a node's secret"}
 	case errors.Is(err, archive.ErrEncrypted):
 		return &hinted{fmt.Errorf("%s: %w", file, err), "add --identity FILE, with the age private key of one of its recipients"}
 	case errors.Is(err, archive.ErrIdentity):
@@ -284,8 +311,9 @@ type restoreVerb struct {
 	Account  string `env:"-" xor:"whole" placeholder:"NAME" help:"Restore only this deleted or damaged account, into a cluster in use. Its name at the time of the backup, or its ID."`
 	Username string `env:"-" placeholder:"NAME" help:"With --account: a new name for a deleted account whose name has been taken."`
 
-	Identity         string `placeholder:"FILE" help:"The age private key of an encrypted backup."`
-	SkipDamagedFiles bool   `help:"Restore a scheduled backup although some of its shared blocks are missing or damaged. The files that use them will be unreadable."`
+	identity `embed:""`
+
+	SkipDamagedFiles bool `help:"Restore a scheduled backup although some of its shared blocks are missing or damaged. The files that use them will be unreadable."`
 }
 
 // Help implements kong.HelpProvider.
@@ -297,8 +325,8 @@ func (restoreVerb) Help() string {
   grapevine restore --account ada monday.gvb --data a
   grapevine restore --lost monday.gvb --data a
 
-With the old cluster's secret, users stay logged in. If that secret was rotated after the backup,
-rotate it again. If a restore is interrupted, run it again with --force.
+The old cluster's secret opens the backup, and keeps users logged in. If it was rotated after the
+backup, rotate it again. If a restore is interrupted, run it again with --force.
 Never use --force on a cluster in use: it brings back data deleted since the backup.`
 }
 
@@ -339,7 +367,11 @@ func (v *restoreVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	f, err := openBackup(c, v.File, v.Identity)
+	keys, err := v.keys(c, v.operator, api)
+	if err != nil {
+		return err
+	}
+	f, err := openBackup(c, v.File, keys)
 	if err != nil {
 		return err
 	}

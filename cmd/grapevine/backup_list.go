@@ -14,8 +14,8 @@ import (
 
 type backupListVerb struct {
 	operator `embed:""`
+	identity `embed:""`
 	Location string `arg:"" optional:"" help:"A directory or s3://BUCKET/PREFIX. Without it, a running node lists its --backup-to."`
-	Identity string `placeholder:"FILE" help:"With a location: the age private key, for encrypted backups that are not in a catalog."`
 }
 
 // Help implements kong.HelpProvider.
@@ -27,7 +27,8 @@ needs; add --secret-file to see whether that is the one.
   grapevine backup list s3://BUCKET/PREFIX --secret-file secret
 
 A scheduled backup is verified if it was read back when it was made, and no part of it is missing or
-has been changed since. Other backups are read now. SIZE does not include shared blocks.`
+has been changed since. Other backups are read now, which needs their secret.
+SIZE does not include shared blocks.`
 }
 
 // useDataDir implements dataDirVerb. With a location, the directory only provides a secret.
@@ -86,7 +87,7 @@ func (v *backupListVerb) fetch(c *console) (list client.BackupList, _ error) {
 		}
 		return list, c.withAdvice(err)
 	}
-	keys, err := readIdentities(v.Identity)
+	keys, err := v.keys(c, v.operator, nil)
 	if err != nil {
 		return list, err
 	}

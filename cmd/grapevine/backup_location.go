@@ -65,13 +65,9 @@ func withStorageAdvice(err error) error {
 	return &hinted{err, do}
 }
 
-// openBackup opens the backup in a file, in a bucket or on standard input. identityFile may be "".
+// openBackup opens the backup in a file, in a bucket or on standard input.
 // Pass the result itself to archive.NewReader, which then also reads the shared blocks.
-func openBackup(c *console, location, identityFile string) (*archive.Stored, error) {
-	identities, err := readIdentities(identityFile)
-	if err != nil {
-		return nil, err
-	}
+func openBackup(c *console, location string, identities archive.Identities) (_ *archive.Stored, err error) {
 	var from archive.Opener = &standardInput{}
 	name := location
 	if location != stdioName {
@@ -90,23 +86,6 @@ func openBackup(c *console, location, identityFile string) (*archive.Stored, err
 		return nil, explained
 	}
 	return nil, withStorageAdvice(err)
-}
-
-func readIdentities(file string) (archive.Identities, error) {
-	if file == "" {
-		return archive.Identities{}, nil
-	}
-	const do = "give --identity the file that age-keygen wrote; it has a line that starts with AGE-SECRET-KEY-"
-	f, err := os.Open(file)
-	if err != nil {
-		return archive.Identities{}, &hinted{err, do}
-	}
-	defer f.Close()
-	identities, err := archive.ParseIdentities(f)
-	if err != nil {
-		return identities, &hinted{fmt.Errorf("%s is not an age identity file: %w", file, err), do}
-	}
-	return identities, nil
 }
 
 // errReadOnce means that standard input is needed a second time, and there is no copy of it.

@@ -41,13 +41,19 @@ func TestARestoredCopyIsWarnedOfAnotherSecretFirstAndInheritsNoSettings(t *testi
 		file := filepath.Join(dir, "by-hand.gvb")
 		old.says("backup "+file, "secret with the ID "+config.Secret{1}.ID())
 		openSite(old.T, simcluster.Layout{Nodes: 1}, config.Secret{2}, func(s *simulatedSite) {
+			needs := "needs the cluster secret with the ID " + config.Secret{1}.ID()
+			if out, ok := s.try("restore " + file); ok || !strings.Contains(out, needs) {
+				s.T.Errorf("with only the file: %s", out)
+			}
 			var out strings.Builder
 			asked := &console{ctx: s.T.Context(), client: s.Operator(), out: &out, err: &out, answers: strings.NewReader("n\n")}
-			err := (&restoreVerb{operator: operator{Token: s.Tokens[simcluster.Operator]}, File: file}).Run(asked)
+			as, key := operator{Token: s.Tokens[simcluster.Operator]}, identity{filepath.Join(old.dir, "secret")}
+			err := (&restoreVerb{operator: as, identity: key, File: file}).Run(asked)
 			if err == nil || !strings.Contains(out.String(), config.Secret{1}.ID()+", but this cluster has "+config.Secret{2}.ID()) {
 				s.T.Errorf("%v: %s", err, &out)
 			}
-			s.says("restore "+file, `(?s)Nothing has been restored yet.*are not in a backup.*Restored \d+ rows`) // so the cluster was still empty
+			const wasStillEmpty = `(?s)Nothing has been restored yet.*are not in a backup.*Restored \d+ rows`
+			s.says("restore "+file+" --identity "+key.Identity, wasStillEmpty)
 			time.Sleep(2 * time.Minute)
 			if kept := testenv.Must(old.Operator().Backups(s.T.Context())).Items; len(kept) != 2 {
 				s.T.Errorf("the original's target has %+v", kept)

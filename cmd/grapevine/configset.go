@@ -60,6 +60,9 @@ func (v *configSetVerb) Run(c *console) error {
 			fmt.Fprintln(c.err, "Note: there are no lasting keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to store. Without backup-keys, each node uses its own.")
 		}
 	}
+	if values["backup-to"] != "" && values["backup-recipients"] == "" && values["backup-unencrypted"] != "true" {
+		fmt.Fprintln(c.err, "Note: by default, each backup is encrypted with the cluster secret.", keepTheSecret)
+	}
 	return c.changeSettings(v.operator, values)
 }
 

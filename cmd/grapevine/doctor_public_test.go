@@ -34,10 +34,11 @@ func wantFindings(t *testing.T, x examination, texts ...string) {
 func TestDoctorNamesWhatAPublicClusterLacks(t *testing.T) {
 	t.Parallel()
 	const url = "https://social.example.org"
-	complete := []string{"smtp", "backup-to", "backup-recipients", "signups-per-minute", "admin", "trusted-proxies"}
+	complete := []string{"smtp", "backup-to", "signups-per-minute", "trusted-proxies"}
 	wantFindings(t, publicCluster(""))
 	wantFindings(t, publicCluster(url, complete...))
-	wantFindings(t, publicCluster(url), "reset codes", "no scheduled backups", "no sign-up limit", "/metrics", "proxy is not trusted")
+	wantFindings(t, publicCluster(url), "no SMTP server", "no scheduled backups", "no sign-up limit", "not trusted")
+	wantFindings(t, publicCluster(url, append(complete, "backup-unencrypted")...), "backups are not encrypted")
 	for i, setting := range complete {
 		wantFindings(t, publicCluster(url, slices.Delete(slices.Clone(complete), i, i+1)...), " set --"+setting)
 	}
@@ -45,14 +46,12 @@ func TestDoctorNamesWhatAPublicClusterLacks(t *testing.T) {
 	wantFindings(t, publicCluster("http://localhost:7400", complete...))
 }
 
-func TestDoctorKnowsThatACMEHidesMetricsAndNeedsNoProxy(t *testing.T) {
+func TestDoctorKnowsThatACMENeedsNoProxy(t *testing.T) {
 	t.Parallel()
 	x := publicCluster("https://social.example.org", "acme", "smtp", "backup-to", "backup-recipients", "signups-per-minute")
 	wantFindings(t, x)
-	x.overview.Nodes[1].Settings.Loopback = false
-	wantFindings(t, x, "on node-b, /metrics")
 	x.overview.Nodes[2].Settings.LacksFFmpeg = true
-	wantFindings(t, x, "on node-c, ffmpeg is not installed", "/metrics")
+	wantFindings(t, x, "on node-c, ffmpeg is not installed")
 }
 
 func TestDoctorFindsNodesWithAnotherPublicURL(t *testing.T) {

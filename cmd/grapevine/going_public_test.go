@@ -39,7 +39,7 @@ func TestTheManualLeadsFromEmptyMachinesToAPublicCommunity(t *testing.T) {
 	lan.startS3(hosts...)
 
 	first := hosts[0]
-	first.run("set -e\n" + strings.NewReplacer("BUCKET", "tea", "AGE-PUBLIC-KEY", agePublicKey).Replace(blocks[0]))
+	first.run("set -e\n" + strings.Replace(blocks[0], "BUCKET", "tea", 1))
 	first.env = append(first.env, "GRAPEVINE_DATA=/var/lib/grapevine") // it is the same shell
 	first.until("grapevine status")
 	for _, h := range hosts[1:] {
@@ -65,8 +65,6 @@ func TestTheManualLeadsFromEmptyMachinesToAPublicCommunity(t *testing.T) {
 	hosts[1].run("systemctl restart grapevine") // with its used token
 	hosts[1].until("grapevine status" + packageData)
 }
-
-const agePublicKey = "age17rscaf60kr2t20j48fs6glq6xmtn5xff6uwunf44xan88p2fzfdq653rea"
 
 // forward passes TCP connections on, until the process ends.
 func forward(t *testing.T, from, to string) {

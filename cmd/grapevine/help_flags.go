@@ -28,7 +28,9 @@ func flagSections() []flagSection {
 			"trusted-proxies",
 		}},
 		{"Email", []string{"smtp", "smtp-password-file", "mail-from", "mail-templates"}},
-		{"Backups", []string{"backup-to", "backup-every", "backup-keep", "backup-without-files", "backup-recipients"}},
+		{"Backups", []string{
+			"backup-to", "backup-every", "backup-keep", "backup-without-files", "backup-recipients", "backup-unencrypted",
+		}},
 		{"Copies of the data", []string{"copies", "min-copies", "zone", "weight", "replace-after", "partition-bits"}},
 		{"Caches", []string{"cache-mb", "file-cache", "remote-media-mb"}},
 		{"Limits", []string{

@@ -246,6 +246,7 @@ func TestDoctorExplainsEverySharedSetting(t *testing.T) {
 	all := config.Config{
 		Admin: "x", S3: "x", ACME: true, TLSCert: "x", TrustedProxies: []string{"x"}, SignUpsPerMinute: 1, WebhookAllowPrivate: true, LinkPreviews: true,
 		DrainSeconds: 1, OTLPEndpoint: "x", UnsafeFaults: true, BackupRecipients: []string{"x"}, MinCopies: 1,
+		BackupUnencrypted: true,
 	}.Common()
 	var known []string
 	for _, u := range health.SharedSettings() {

@@ -58,7 +58,7 @@ func (c *console) nameLostFiles(f *client.Finding) {
 			continue
 		}
 		backup := shellWord(locationOf(kept.Location, b.Name))
-		if b.Encrypted {
+		if b.Encrypted && !b.BySecret {
 			backup += " --identity KEY-FILE"
 		}
 		f.Do = strings.NewReplacer("--files BACKUP", "--files "+backup, "where BACKUP is one", "or with another backup").Replace(f.Do)

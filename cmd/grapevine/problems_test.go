@@ -311,14 +311,14 @@ func settingProblems() []problem {
 			a.run("config set", "HOST", "mail.invalid", "PASSWORD-FILE", filepath.Join(s.dir, "password"), "ADDRESS", "a@example.org")
 		}},
 		{"there are no scheduled backups", 3, goPublic, func(s *simulatedSite, a advice) { a.run("config set", "s3://BUCKET/PREFIX", s.dir) }},
-		{"scheduled backups are not encrypted", 3, func(s *simulatedSite) { s.restartAll(public, "--backup-to", s.dir) }, func(_ *simulatedSite, a advice) {
-			a.run("config set", "PUBLIC-KEY", agePublicKey)
-		}},
+		{"scheduled backups are not encrypted", 3, func(s *simulatedSite) {
+			goPublic(s)
+			s.says("config set --backup-unencrypted --backup-to "+s.dir, "")
+		}, func(_ *simulatedSite, a advice) { a.run("config unset") }},
 		{"there is no sign-up limit", 3, goPublic, func(s *simulatedSite, a advice) {
 			a.has("restart").run("config set")
 			goPublic(s)
 		}},
-		{"are open to everyone", 3, goPublic, func(s *simulatedSite, a advice) { s.restartAll(public, a.flag("--admin")) }},
 		{"the TLS proxy is not trusted", 3, goPublic, func(s *simulatedSite, a advice) {
 			a.has("--trusted-proxies")
 			s.restartAll(public, "--trusted-proxies=10.0.0.1")

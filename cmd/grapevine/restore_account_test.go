@@ -18,7 +18,8 @@ func TestRestoringAnAccountSaysWhyItWaitsAndThenGivesUp(t *testing.T) {
 			s.Crash(i)
 		}
 		out, ok := s.try("restore --account ada --yes " + file)
-		advice := "To do: see `grapevine status --node http://node-a:7400`"
+		advice := "To do: see `grapevine status --secret-file " + filepath.Join(s.dir, "secret") +
+			" --node http://node-a:7400`"
 		if waits := strings.Count(out, "Waiting"); ok || waits < 1 || waits > 3 || !strings.Contains(out, advice) {
 			t.Errorf("it succeeds (%t), or says:\n%s", ok, out)
 		}

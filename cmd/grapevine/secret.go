@@ -144,6 +144,7 @@ func (v *rotateVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
+	warnOfEarlierBackups(c, now, next)
 	if err := v.confirmRotation(c, now, next); err != nil {
 		return err
 	}
@@ -319,6 +320,7 @@ rotated without the node: it then joins with the new secret, and loses nothing.
 
 If the secret is lost, run it on every node and give them all a new one. Then everyone logs in again,
 API keys, federation keys and push subscriptions change, and two-factor login needs a recovery code.
+The backups that the lost secret has encrypted cannot be read, so make a new one.
 To change a secret that you still have, use grapevine secret rotate.`
 }
 

@@ -19,9 +19,16 @@ type StoredBackup struct {
 	Bytes     int64     `json:"bytes" doc:"The size of its file, without shared blocks."`
 	Blocks    int64     `json:"blocks" doc:"The blocks of files that it has or shares."`
 	Encrypted bool      `json:"encrypted"`
+	BySecret  bool      `json:"by_secret,omitempty" doc:"It is encrypted with the cluster secret, and not to age keys."`
 	Secret    string    `json:"secret,omitempty" doc:"The ID of the cluster secret that a restore needs. Earlier releases did not record it."`
 	State     string    `json:"state" enum:"verified,damaged,unfinished,unverified"`
 	Detail    string    `json:"detail,omitempty" doc:"Why it is not verified, or what it lacks."`
+}
+
+// BackupKey encrypts and opens the backups of one cluster secret. It does not reveal that secret.
+type BackupKey struct {
+	Secret string `json:"secret" doc:"The ID of the secret."`
+	Key    []byte `json:"key" doc:"32 bytes."`
 }
 
 // BackupList has the backups in one place, the oldest first.

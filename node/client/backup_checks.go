@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/node/apitypes"
+	"grapevine/services/social"
 	"grapevine/services/transfer/restore/plan"
 	"grapevine/store"
 	"grapevine/store/archive"
@@ -15,6 +16,7 @@ import (
 
 type (
 	BackupList   = apitypes.BackupList
+	BackupKey    = apitypes.BackupKey
 	StoredBackup = apitypes.StoredBackup
 	LostFiles    = apitypes.LostFiles
 	LostFile     = apitypes.LostFile
@@ -25,6 +27,24 @@ func (c *Client) Backups(ctx context.Context) (out BackupList, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/backups", nil, &out)
 }
 
+// BackupKeys returns the keys with which the cluster's secrets encrypt backups, the current one first. It needs the
+// operator token.
+func (c *Client) BackupKeys(ctx context.Context) ([]BackupKey, error) {
+	page, err := list[BackupKey](ctx, c, "/v1/cluster/backup-keys", social.PageRequest{})
+	return page.Items, err
+}
+
+// decrypted opens an archive that one of the cluster's secrets has encrypted. It returns a plain one as it is.
+func (c *Client) decrypted(ctx context.Context, file io.ReadSeeker) (io.ReadSeeker, error) {
+	return archive.Decrypted(ctx, file, func() (all archive.Identities, _ error) {
+		keys, err := c.BackupKeys(ctx)
+		for _, key := range keys {
+			all = all.With(archive.SecretKey(key))
+		}
+		return all, err
+	})
+}
+
 // LostFiles lists the files with blocks that no node has. It needs the operator token.
 func (c *Client) LostFiles(ctx context.Context) (out LostFiles, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/lost-files", nil, &out)
@@ -33,6 +53,9 @@ func (c *Client) LostFiles(ctx context.Context) (out LostFiles, err error) {
 // RestoreFiles brings the blocks of LostFiles back from an archive, and changes nothing else. It returns their
 // number, and the files that are still lost.
 func (c *Client) RestoreFiles(ctx context.Context, file io.ReadSeeker) (healed int, lost LostFiles, err error) {
+	if file, err = c.decrypted(ctx, file); err != nil {
+		return 0, lost, err
+	}
 	for tried := map[string]bool{}; ; {
 		lost, err = c.LostFiles(ctx)
 		wanted := map[string]bool{}
@@ -63,6 +86,10 @@ type SecretCheck struct {
 
 // CheckSecret finds out, without writing anything, whether the cluster has another secret than an archive needs.
 func (c *Client) CheckSecret(ctx context.Context, file io.ReadSeeker) (out SecretCheck, _ error) {
+	file, err := c.decrypted(ctx, file)
+	if err != nil {
+		return out, err
+	}
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return out, err
 	}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -18,33 +19,65 @@ import (
 // Progress is called with the state of a backup or a restore, never concurrently.
 type Progress = archive.Progress
 
-// BackupOptions says what a backup leaves out.
+// BackupOptions says what a backup leaves out, and what opens it. By default that is the cluster's current secret.
 type BackupOptions struct {
 	ThisNode     bool // it has only the copies on the client's node, as they are
 	WithoutFiles bool // after a restore, the files' metadata exists but they cannot be read
+
+	Recipients  []string   // age public keys to which it is encrypted instead
+	Unencrypted bool       // without Recipients, anybody can read it
+	Key         *BackupKey // the key of the secret; nil has the node asked for it
+}
+
+// recipientsOf returns those to which a backup is encrypted.
+func (c *Client) recipientsOf(ctx context.Context, o BackupOptions) (none archive.Recipients, _ error) {
+	switch {
+	case o.Unencrypted || len(o.Recipients) > 0:
+		return archive.ParseRecipients(o.Recipients)
+	case o.Key != nil:
+		return archive.SecretKey(*o.Key).Recipients(), nil
+	}
+	keys, err := c.BackupKeys(ctx)
+	if len(keys) == 0 {
+		return none, cmp.Or(err, errors.New("client: the node has no key for backups"))
+	}
+	return archive.SecretKey(keys[0]).Recipients(), nil
 }
 
 // BackUp writes an archive of the whole cluster. It reads each partition from a caught-up owner,
 // and tries another one if that fails. It needs the operator token.
 func (c *Client) BackUp(
-	ctx context.Context, f archive.File, o BackupOptions, progress Progress,
-) (archive.Summary, error) {
+	ctx context.Context, w io.Writer, o BackupOptions, progress Progress,
+) (summary archive.Summary, err error) {
+	to, err := c.recipientsOf(ctx, o)
+	if err != nil {
+		return summary, err
+	}
 	header, sources, wanted, err := c.planBackup(ctx, o.ThisNode, !o.WithoutFiles)
 	if err != nil {
-		return archive.Summary{}, err
+		return summary, err
 	}
-	out, err := archive.NewWriter(f, header)
-	if err != nil {
-		return archive.Summary{}, err
-	}
+	header.Secret = cmp.Or(to.Secret(), header.Secret) // a rotation may have come between
 	gather := archive.Gatherer{
 		Sources: sources, Progress: progress,
 		Refused: func(err error) bool { return StatusOf(err) == http.StatusUnauthorized },
 	}
-	if err := gather.Fill(ctx, out, wanted); err != nil {
-		return archive.Summary{}, err
+	write := func(f archive.File) error {
+		out, err := archive.NewWriter(f, header)
+		if err == nil {
+			err = gather.Fill(ctx, out, wanted)
+		}
+		if err == nil {
+			summary, err = out.Close()
+		}
+		return err
 	}
-	return out.Close()
+	if f, ok := w.(archive.File); ok && !to.Any() {
+		err = write(f)
+	} else {
+		err = archive.Stream(w, to, "", write)
+	}
+	return summary, err
 }
 
 // planBackup determines which nodes may have which partitions. With thisNode, the only source is
@@ -120,12 +153,18 @@ const (
 // nodes and partitions. It verifies the whole archive before it sends anything. Existing rows are
 // skipped, so an interrupted restore can be resumed. Without resume, a cluster that has users
 // refuses with 409. RestoreAll needs the operator token.
+//
+// Like the other methods that read an archive, it decrypts one of a secret that the cluster has or had.
 func (c *Client) RestoreAll(ctx context.Context, file io.ReadSeeker, resume bool, progress Progress) (archive.Summary, error) {
 	return c.RestoreAndCount(ctx, file, resume, progress, new(Unreadable))
 }
 
 // RestoreAndCount is like RestoreAll, and adds to unreadable what the cluster's secret cannot decrypt.
 func (c *Client) RestoreAndCount(ctx context.Context, file io.ReadSeeker, resume bool, progress Progress, unreadable *Unreadable) (archive.Summary, error) {
+	file, err := c.decrypted(ctx, file)
+	if err != nil {
+		return archive.Summary{}, err
+	}
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return archive.Summary{}, err
 	}

@@ -100,7 +100,8 @@ func TestBackupFallsBackToAnotherOwner(t *testing.T) {
 	}
 	defer f.Close()
 	last := 0
-	summary, err := New(broken.URL).BackUp(t.Context(), f, BackupOptions{}, func(done, total int, _ int64) {
+	plain := BackupOptions{Unencrypted: true}
+	summary, err := New(broken.URL).BackUp(t.Context(), f, plain, func(done, total int, _ int64) {
 		if done <= last || total != 2 {
 			t.Errorf("progress from %d to %d of %d", last, done, total)
 		}
@@ -132,7 +133,7 @@ func TestSingleNodeBackupContactsNoOtherNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	summary, err := New(one.URL).BackUp(t.Context(), f, BackupOptions{ThisNode: true}, nil)
+	summary, err := New(one.URL).BackUp(t.Context(), f, BackupOptions{ThisNode: true, Unencrypted: true}, nil)
 	if err != nil || summary.Header.Node != "a" || summary.Partitions != 2 {
 		t.Errorf("%+v, %v", summary, err)
 	}
@@ -149,7 +150,7 @@ func TestRestoreRetriesTemporaryErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if _, err := New(newOwner(t, false).URL).BackUp(t.Context(), f, BackupOptions{}, nil); err != nil {
+	if _, err := New(newOwner(t, false).URL).BackUp(t.Context(), f, BackupOptions{Unencrypted: true}, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, test := range []struct {

@@ -26,6 +26,10 @@ func (c *Client) RestoreLostStep(ctx context.Context, in LostRestore) (out Resto
 func (c *Client) RestoreLost(
 	ctx context.Context, file io.ReadSeeker, confirm func(lost RestoredLoss, taken time.Time) error, progress Progress,
 ) (sum RestoredLoss, _ error) {
+	file, err := c.decrypted(ctx, file)
+	if err != nil {
+		return sum, err
+	}
 	saved, err := readOutline(file)
 	if err != nil {
 		return sum, err

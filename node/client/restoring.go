@@ -86,6 +86,10 @@ type AccountChoice struct {
 // verifies the whole archive first, and can be repeated. It fails with a social.Error if the archive lacks the
 // account, and with 409 if its name is taken. It needs the operator token.
 func (c *Client) RestoreAccount(ctx context.Context, file io.ReadSeeker, r AccountChoice) (sum social.RestoredAccount, _ error) {
+	file, err := c.decrypted(ctx, file)
+	if err != nil {
+		return sum, err
+	}
 	account, taken, err := findAccount(file, r.Account)
 	if err == nil && r.Confirm != nil {
 		err = r.Confirm(account.User, taken)

@@ -26,7 +26,7 @@ const (
 func LiveSettings() []string {
 	return []string{
 		"smtp", "mail-from", "link-previews", "min-copies",
-		"backup-to", "backup-every", "backup-keep", "backup-without-files", "backup-recipients",
+		"backup-to", "backup-every", "backup-keep", "backup-without-files", "backup-recipients", "backup-unencrypted",
 	}
 }
 

@@ -66,11 +66,12 @@ type Config struct {
 	MailTemplates    string `name:"mail-templates" placeholder:"DIR" help:"Directory with custom email templates: confirm.txt, reset.txt, moderated.txt, security.txt or staff.txt. Each is a Go template whose first line is the subject."`
 	PublicURL        string `name:"public-url" placeholder:"URL" help:"Public URL of the cluster, such as https://social.example.org, used for links in email and in the Mastodon API. Without it, emails contain only codes."`
 
-	BackupTo           string        `name:"backup-to" placeholder:"DIR" help:"Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. One of the nodes takes each backup. Bucket credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add ?endpoint=URL. Off by default."`
+	BackupTo           string        `name:"backup-to" placeholder:"DIR" help:"Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. One of the nodes takes each backup. Only the cluster secret opens them, so keep a copy of it elsewhere. Bucket credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add ?endpoint=URL. Off by default."`
 	BackupEvery        time.Duration `name:"backup-every" default:"24h" placeholder:"TIME" help:"Time between backups, such as 24h or 30m. The first is taken immediately."`
 	BackupKeep         int           `name:"backup-keep" default:"7" placeholder:"N" help:"Number of backups to keep; 0 keeps all. Older ones are deleted after each new one, with the blocks that only they used. Other files are left alone."`
 	BackupWithoutFiles bool          `name:"backup-without-files" help:"Exclude the contents of media and other files from scheduled backups."`
-	BackupRecipients   []string      `name:"backup-recipients" placeholder:"KEY,…" help:"Encrypt scheduled backups to these age public keys (age1…). Restoring needs one of the private keys; the nodes do not."`
+	BackupRecipients   []string      `name:"backup-recipients" placeholder:"KEY,…" help:"Encrypt scheduled backups to these age public keys (age1…), instead of with the cluster secret. Restoring needs one of the private keys; the nodes do not."`
+	BackupUnencrypted  bool          `name:"backup-unencrypted" help:"Do not encrypt scheduled backups. Anyone who can read them can then read direct messages."`
 
 	ACME          bool   `name:"acme" help:"Serve HTTPS at --public-url, on ports 443 and 80, with a certificate that the cluster gets and renews by itself. Set it on all nodes. Using it accepts the terms of service of the certificate authority."`
 	ACMEDirectory string `name:"acme-directory" default:"https://acme-v02.api.letsencrypt.org/directory" placeholder:"URL" help:"ACME directory of the certificate authority for --acme; the default is Let's Encrypt. For a private authority, name its root certificate in the environment variable SSL_CERT_FILE."`
@@ -90,7 +91,7 @@ type Config struct {
 	LogLevel  string `name:"log-level" enum:"debug,info,warn,error" default:"info" placeholder:"LEVEL" help:"Lowest level to log: debug, info, warn or error. Requests are logged at debug, and at info if they take a second or more."`
 	LogFormat string `name:"log-format" enum:"text,json" default:"text" placeholder:"FORMAT" help:"Log format: text or json."`
 
-	UnsafeFaults bool `name:"unsafe-faults" help:"Allow the operator to cut or slow down links to other nodes. For tests only."`
+	UnsafeFaults  bool `name:"unsafe-faults" help:"Allow the operator to cut or slow down links to other nodes. For tests only."`
 	UnsafeLogMail bool `name:"unsafe-log-mail" help:"Without --smtp, write email to the log. Anyone who can read the log can then take over accounts. For tests only."`
 
 	// OnReady, when not nil, is called once, when the node begins to serve.

@@ -45,7 +45,11 @@ func masked(value string) string { return urlPassword.ReplaceAllString(value, "$
 // common lists the settings that either all nodes of a cluster should have or none, since
 // a client may reach any node.
 func common() []string {
-	return []string{"admin", "s3", "acme", "tls-cert", "trusted-proxies", "signups-per-minute", "webhook-allow-private", "link-previews", "smtp", "backup-to", "backup-recipients", "drain-seconds", "otlp-endpoint", "unsafe-faults"}
+	return []string{
+		"admin", "s3", "acme", "tls-cert", "trusted-proxies", "signups-per-minute", "webhook-allow-private",
+		"link-previews", "smtp", "backup-to", "backup-recipients", "backup-unencrypted", "drain-seconds",
+		"otlp-endpoint", "unsafe-faults",
+	}
 }
 
 // Common returns the names of the settings that are set here and that either all nodes of

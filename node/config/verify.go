@@ -155,7 +155,8 @@ func (v *verifier) mail() {
 func (v *verifier) backups() {
 	c := v.config
 	if c.BackupTo == "" {
-		for _, name := range []string{"backup-every", "backup-keep", "backup-without-files", "backup-recipients"} {
+		needIt := []string{"backup-every", "backup-keep", "backup-without-files", "backup-recipients", "backup-unencrypted"}
+		for _, name := range needIt {
 			v.wrong(c.isPointless(name), name, "has no effect without --backup-to: specify a directory or s3://BUCKET/PREFIX")
 		}
 		if !c.hasStored { // otherwise the rest may be for another node's --backup-to
@@ -166,6 +167,8 @@ func (v *verifier) backups() {
 	v.check("backup-to", err)
 	_, err = archive.ParseRecipients(c.BackupRecipients)
 	v.check("backup-recipients", err)
+	v.wrong(c.BackupUnencrypted && len(c.BackupRecipients) > 0, "backup-unencrypted",
+		"contradicts --backup-recipients; remove one of them")
 	v.wrong(c.BackupEvery < time.Second, "backup-every", "%v must be at least one second; 24h is typical", c.BackupEvery)
 	v.wrong(c.BackupKeep < 0 || c.BackupKeep > maxBackups, "backup-keep", "%d must be 0 to %d; 0 keeps all", c.BackupKeep, maxBackups)
 }

@@ -184,7 +184,8 @@ var rules = map[string]rule{
 	"start-empty":          {},
 	"send-test-email":      {},
 	"get-cluster-settings": {}, "change-cluster-settings": {}, "create-join-token": {}, "list-backups": {}, "list-lost-files": {},
-	"revoke-node": {}, "get-secret": {}, "rotate-secret": {}, "finalize-upgrade": {}, "take-over": {body: "x"},
+	"list-backup-keys": {},
+	"revoke-node":      {}, "get-secret": {}, "rotate-secret": {}, "finalize-upgrade": {}, "take-over": {body: "x"},
 }
 
 // request is a path with its query, and a body.

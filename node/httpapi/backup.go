@@ -53,8 +53,11 @@ func (a *api) backupRoutes() {
 	tags := []string{"cluster"}
 	a.stream(operator, a.backup, huma.Operation{
 		OperationID: "backup", Method: http.MethodGet, Path: backupPath, Tags: tags,
-		Summary:     "Stream partitions of this node, for a backup",
-		Description: "Each partition is a consistent snapshot and ends with a count of its rows; a stream without it is incomplete. 503 when this node does not own the first partition or has not caught up with it. `grapevine backup` writes these streams to a file.",
+		Summary: "Stream partitions of this node, for a backup",
+		Description: "Each partition is a consistent snapshot and ends with a count of its rows; " +
+			"a stream without it is incomplete. " +
+			"503 when this node does not own the first partition or has not caught up with it. " +
+			"The streams are not encrypted, and are no backup: `grapevine backup` makes an encrypted file of them.",
 		Parameters: []*huma.Param{
 			parameter("partitions", "The IDs of partitions.", true, listOrText()),
 			parameter("as_is", "Return local data even if this node no longer owns it or has not caught up.", false, flag),

@@ -7,10 +7,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/apitypes"
+	"grapevine/services/social"
 )
 
-// BackupList lists the backups in the node's --backup-to.
+// BackupList lists the backups in the node's --backup-to, and the keys that open backups.
 type BackupList interface {
+	Keys() []apitypes.BackupKey
 	List(context.Context) (apitypes.BackupList, error)
 }
 
@@ -35,6 +37,13 @@ func (a *api) backupListRoutes() {
 	}, func(ctx context.Context, _ *struct{}) (*backupListReply, error) {
 		list, err := a.BackupList.List(ctx)
 		return &backupListReply{list}, err
+	})
+	register(a, operator, huma.Operation{
+		OperationID: "list-backup-keys", Method: http.MethodGet, Path: "/v1/cluster/backup-keys", Tags: tags,
+		Summary:     "List the keys with which backups are encrypted",
+		Description: "There is one for each secret that the cluster has had. The first is for new backups.",
+	}, func(context.Context, *struct{}) (*pageReply[apitypes.BackupKey], error) {
+		return page(social.Page[apitypes.BackupKey]{Items: a.BackupList.Keys()}, nil)
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "list-lost-files", Method: http.MethodGet, Path: "/v1/cluster/lost-files", Tags: tags,

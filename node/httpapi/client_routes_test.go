@@ -20,7 +20,6 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/services/social"
-	"grapevine/store/archive"
 )
 
 // clientRoutesFile records the route of each method, because only a reader can tell that two are swapped.
@@ -212,6 +211,8 @@ func sampleOf(t *testing.T, of reflect.Type) reflect.Value {
 		return reflect.ValueOf(social.PageRequest{Limit: 1, Cursor: "x"})
 	case reflect.TypeFor[social.PostFilter](): // only some timelines take an author, a tag or an origin
 		return reflect.ValueOf(social.PostFilter{Replies: new(false), NoDirect: true, Concise: true})
+	case reflect.TypeFor[client.BackupOptions](): // its recipients must be real keys
+		return reflect.ValueOf(client.BackupOptions{Unencrypted: true})
 	case reflect.TypeFor[time.Time]():
 		return reflect.ValueOf(madeAt)
 	case reflect.TypeFor[json.RawMessage]():
@@ -220,7 +221,7 @@ func sampleOf(t *testing.T, of reflect.Type) reflect.Value {
 		return reflect.ValueOf(social.Data(`{"x":1}`))
 	case reflect.TypeFor[io.Reader](), reflect.TypeFor[io.ReadSeeker]():
 		return reflect.ValueOf(strings.NewReader("x"))
-	case reflect.TypeFor[archive.File]():
+	case reflect.TypeFor[io.Writer]():
 		file, err := os.Create(filepath.Join(t.TempDir(), "backup"))
 		if err != nil {
 			t.Fatal(err)

@@ -54,6 +54,7 @@ func sealingCursors(a *api) http.Handler {
 func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 	t.Parallel()
 	c, w := serve(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
+	watcher := c.With(client.WithToken(monitorToken))
 	ctx, pageReq := t.Context(), social.PageRequest{Limit: 3, Cursor: "a b"}
 	for name, call := range map[string]func() error{
 		"SignUp": func() error {
@@ -453,17 +454,26 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			p, err := c.Public(ctx, pageReq)
 			return got(err, p.Items != nil && p.Shards.Answered == 250)
 		},
-		"Members": func() error { m, err := c.Members(ctx); return got(err, len(m) == 1 && m[0].Self) },
-		"Ring":    func() error { r, err := c.Ring(ctx); return got(err, r.Copies == 3) },
+		"Members": func() error { m, err := watcher.Members(ctx); return got(err, len(m) == 1 && m[0].Self) },
+		"Ring":    func() error { r, err := watcher.Ring(ctx); return got(err, r.Copies == 3) },
 		"Partitions": func() error {
 			p, err := c.With(client.WithToken(opToken)).Partitions(ctx, true)
 			return got(err, p[0].Digest == "d")
 		},
-		"Partitions of an account": func() error { p, err := c.Partitions(ctx, true); return got(err, p[0].Digest == "") },
-		"Health":                   func() error { h, err := c.Health(ctx); return got(err, h.Status == client.HealthOK) },
-		"Locate":                   func() error { l, err := c.Locate(ctx, "@a b&c"); return got(err, l.Key == "@a b&c") },
-		"Status":                   func() error { o, err := c.Status(ctx); return got(err, o.Node == "node-a") },
-		"Ready":                    func() error { return c.Ready(ctx, client.ReadyOptions{}) },
+		"Partitions of a monitor": func() error {
+			p, err := watcher.Partitions(ctx, true)
+			return got(err, p[0].Digest == "")
+		},
+		"Health": func() error {
+			h, err := watcher.Health(ctx)
+			return got(err, h.Status == client.HealthOK)
+		},
+		"Locate": func() error {
+			l, err := watcher.Locate(ctx, "@a b&c")
+			return got(err, l.Key == "@a b&c")
+		},
+		"Status": func() error { o, err := watcher.Status(ctx); return got(err, o.Node == "node-a") },
+		"Ready":  func() error { return c.Ready(ctx, client.ReadyOptions{}) },
 		"CancelLeave": func() error {
 			d, err := c.With(client.WithToken(opToken)).CancelLeave(ctx)
 			return got(err, d.State == "active")
@@ -488,6 +498,10 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 		"Secret": func() error {
 			s, err := c.With(client.WithToken(opToken)).Secret(ctx)
 			return got(err, s.ID == "0123abcd")
+		},
+		"BackupKeys": func() error {
+			keys, err := c.With(client.WithToken(opToken)).BackupKeys(ctx)
+			return got(err, len(keys) == 1 && len(keys[0].Key) == 32)
 		},
 		"Backups": func() error {
 			_, err := c.With(client.WithToken(opToken)).Backups(ctx)
@@ -544,7 +558,7 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 		"Repair": func() error { return c.With(client.WithToken(opToken)).Repair(ctx) },
 		"Plan": func() error {
 			ch := client.RingChanges{Add: []string{"100:east", "50"}, Remove: []string{"a"}, Weight: []string{"b:1"}, Zone: []string{"c:"}}
-			_, err := c.Plan(ctx, ch)
+			_, err := watcher.Plan(ctx, ch)
 			return got(err, reflect.DeepEqual(w.changes, ch))
 		},
 		"SetFaults": func() error {

@@ -497,6 +497,11 @@ func send(h http.Handler, method, target, body string, header ...string) *httpte
 }
 
 // asAlice is the header that logs alice in.
+var (
+	monitorToken = secrets.Secret{1}.MonitorToken()
+	asMonitor    = []string{"Authorization", "Bearer " + monitorToken}
+)
+
 var asAlice = []string{"Authorization", "Bearer " + aliceToken}
 
 func problemOf(t testing.TB, rec *httptest.ResponseRecorder) *client.Problem {
@@ -529,6 +534,10 @@ func (f fakeSetup) Change(context.Context, client.ClusterSettingsPatch) (client.
 
 func (fakeSetup) Issue(client.NewJoinToken) (client.JoinToken, error) {
 	return client.JoinToken{Addresses: []string{}}, nil
+}
+
+func (fakeSetup) Keys() []client.BackupKey {
+	return []client.BackupKey{{Secret: "0a0b0c0d", Key: make([]byte, 32)}}
 }
 
 func (fakeSetup) List(context.Context) (client.BackupList, error) {

@@ -16,6 +16,7 @@ import (
 	"grapevine/store"
 	"grapevine/store/archive"
 	"grapevine/testnet/simcluster"
+	"grapevine/testnet/testenv"
 )
 
 // handlerTransport sends requests to the handler of a simulated node.
@@ -49,7 +50,9 @@ func TestBackupRestoresFilesIntoClusterOfAnotherSize(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if s, err := archive.Verify(f); err != nil || s.Blocks != 3 || s.Lacking != 0 {
+	opened := testenv.Must(archive.Open(t.Context(), v.Of(0), filepath.Base(f.Name()), simcluster.BackupKeys()))
+	defer opened.Close()
+	if s, err := archive.Verify(opened); err != nil || s.Blocks != 3 || s.Lacking != 0 {
 		t.Errorf("the backup holds %+v, %v", s, err)
 	}
 	simcluster.Simulate(t, 2, simcluster.LAN, func(s *simcluster.Simulation) {

@@ -157,7 +157,7 @@ func complaints(s *simcluster.Simulation) (by []string) {
 			continue
 		}
 		var h client.Health
-		s.Expect(200, i, nil, "GET", "/v1/cluster/health", nil, &h)
+		s.Expect(200, i, simcluster.TheMonitor(), "GET", "/v1/cluster/health", nil, &h)
 		for _, p := range h.Problems {
 			if strings.Contains(p.What, "backup") {
 				by = append(by, fmt.Sprint(n.Name, ": ", p.What))

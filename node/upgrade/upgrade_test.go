@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"grapevine/node"
 	"grapevine/node/client"
@@ -203,6 +204,24 @@ func TestABackupThatUsesNewFeaturesIsRestoredOnlyAfterFinalizing(t *testing.T) {
 			}
 			must(c.Operator().FinalizeUpgrade(c.T.Context()))
 		}
+	})
+}
+
+func TestScheduledBackupsAreEncryptedOnceThePreviousReleaseCannotReturn(t *testing.T) {
+	run(t, holding, func(c *cluster) {
+		ctx := c.T.Context()
+		target := client.ClusterSettingsPatch{Values: map[string]string{"backup-to": c.T.TempDir()}}
+		must(c.Operator().ChangeClusterSettings(ctx, target))
+		encrypted := func() (all []bool) {
+			time.Sleep(3 * time.Minute)
+			for _, b := range must(c.Operator().Backups(ctx)).Items {
+				all = append(all, b.Encrypted)
+			}
+			return all
+		}
+		c.Equal("[false]", encrypted())
+		must(c.Operator().FinalizeUpgrade(ctx))
+		c.Equal("[false true]", encrypted())
 	})
 }
 

@@ -14,7 +14,7 @@
 // compute a valid checksum, and anybody who has the operator token can alter the cluster
 // without a file.
 //
-// A file may be encrypted as a whole, with age (encryption.go).
+// A file is usually encrypted as a whole, with age (encryption.go), so that the cluster secret opens it (secret.go).
 package archive
 
 import (

@@ -27,11 +27,12 @@ var (
 	ErrIdentity = errors.New("archive: the backup is encrypted to another key")
 )
 
-// Recipients are the age public keys to which backups are encrypted. The zero value encrypts
+// Recipients are the age public keys, or the SecretKey, to which backups are encrypted. The zero value encrypts
 // nothing.
 type Recipients struct {
-	keys []age.Recipient
-	text string // the keys, sorted
+	keys   []age.Recipient
+	text   string // the keys, sorted
+	secret string // the ID of the SecretKey's secret
 }
 
 // ParseRecipients parses public keys. Its errors do not quote them, in case one is a private key.
@@ -86,7 +87,7 @@ func (r Recipients) Seal(block []byte) ([]byte, error) {
 }
 
 // Key returns the key under which a block is shared. It depends on the recipients, so a backup
-// never uses a block that was encrypted to others, and nobody who lacks the public keys can
+// never uses a block that was encrypted to others, and nobody who lacks the keys can
 // recognize a file by the names of its blocks.
 func (r Recipients) Key(id store.BlockID) SharedKey {
 	mac := hmac.New(sha256.New, []byte("grapevine shared block "+r.text))
@@ -94,13 +95,16 @@ func (r Recipients) Key(id store.BlockID) SharedKey {
 	return SharedKey(mac.Sum(nil))
 }
 
-// Identities are the age private keys with which backups are decrypted. The zero value has none.
-type Identities struct{ keys []age.Identity }
+// Identities are the keys with which backups are decrypted. The zero value has none.
+type Identities struct {
+	keys    []age.Identity
+	secrets secretKeys
+}
 
 // ParseIdentities reads a file that age-keygen wrote.
 func ParseIdentities(file io.Reader) (Identities, error) {
 	keys, err := age.ParseIdentities(file)
-	return Identities{keys}, err
+	return Identities{keys: keys}, err
 }
 
 // decrypt returns the content of a file, which need not be encrypted.
@@ -110,11 +114,14 @@ func (i Identities) decrypt(file io.Reader) (io.Reader, error) {
 	if magic, _ := in.Peek(len(ageMagic)); string(magic) != ageMagic {
 		return in, source.failed
 	}
-	if len(i.keys) == 0 {
-		return nil, ErrEncrypted
+	plain, err := age.Decrypt(in, append(slices.Clip(i.keys), i.secrets)...)
+	if needs, ok := errors.AsType[*SecretError](err); ok {
+		return nil, needs
 	}
-	plain, err := age.Decrypt(in, i.keys...)
-	if errors.As(err, new(*age.NoIdentityMatchError)) {
+	switch isUnmatched := errors.As(err, new(*age.NoIdentityMatchError)); {
+	case isUnmatched && len(i.keys) == 0:
+		return nil, ErrEncrypted
+	case isUnmatched:
 		return nil, ErrIdentity
 	}
 	d := decrypted{plain, source}

@@ -53,6 +53,44 @@ func Open(ctx context.Context, from Opener, name string, identities Identities) 
 	return s, nil
 }
 
+// Decrypted returns a Stored for a file that is encrypted, and otherwise the file itself. It asks for the identities
+// only in the first case.
+func Decrypted(ctx context.Context, file io.ReadSeeker, identities func() (Identities, error)) (io.ReadSeeker, error) {
+	if _, isOpen := file.(*Stored); isOpen {
+		return file, nil
+	}
+	from := rewinding{file: file}
+	if f, ok := file.(*os.File); ok {
+		from.folder = folderOf(f)
+	}
+	if _, err := Open(ctx, from, "", Identities{}); !errors.Is(err, ErrEncrypted) {
+		return file, err
+	}
+	keys, err := identities()
+	if err != nil {
+		return nil, err
+	}
+	return Open(ctx, from, "", keys)
+}
+
+// rewinding opens one file again and again, under the empty name.
+type rewinding struct {
+	folder // has its shared blocks; zero if that is unknown
+	file   io.ReadSeeker
+}
+
+// Open implements Opener.
+func (r rewinding) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	switch {
+	case name == "":
+		_, err := r.file.Seek(0, io.SeekStart)
+		return io.NopCloser(r.file), err
+	case r.files == nil:
+		return nil, ErrShared
+	}
+	return r.folder.Open(ctx, name)
+}
+
 func (s *Stored) open() error {
 	file, err := s.from.Open(s.ctx, s.name)
 	if err != nil {
@@ -95,13 +133,15 @@ func (s *Stored) Close() error { return s.file.Close() }
 // directory, so that users of the Go client can restore a scheduled backup.
 func storedOf(r io.Reader) *Stored {
 	if f, ok := r.(*os.File); ok {
-		return &Stored{ctx: context.Background(), from: folder{os.DirFS(filepath.Dir(f.Name()))}}
+		return &Stored{ctx: context.Background(), from: folderOf(f)}
 	}
 	s, _ := r.(*Stored)
 	return s
 }
 
 type folder struct{ files fs.FS }
+
+func folderOf(f *os.File) folder { return folder{os.DirFS(filepath.Dir(f.Name()))} }
 
 // Open implements Opener.
 func (f folder) Open(_ context.Context, name string) (io.ReadCloser, error) {

@@ -1,19 +1,25 @@
 package simcluster
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"grapevine/node/config"
+	"grapevine/node/ops/backups"
 	"grapevine/store/archive"
 	"grapevine/store/backupstore"
 )
 
 // BackupEvery is the interval between the backups of a simulated cluster, which keeps three.
 const BackupEvery = 10 * time.Minute
+
+// BackupKeys returns what opens the backups of a simulated cluster.
+func BackupKeys() archive.Identities {
+	return archive.Identities{}.With(backups.KeyOf(config.Secret{1}))
+}
 
 // BackupDir is a directory for the backups of simulated nodes.
 type BackupDir struct {
@@ -42,7 +48,7 @@ func (v BackupDir) Backups() (by []string) {
 		v.t.Fatal(err)
 	}
 	for _, file := range files { // sorted by name, and therefore by time
-		f, err := os.Open(file)
+		f, err := archive.Open(v.t.Context(), v.Of(0), filepath.Base(file), BackupKeys())
 		if err != nil {
 			v.t.Fatal(err)
 		}

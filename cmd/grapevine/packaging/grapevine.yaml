@@ -13,8 +13,9 @@
 #http: "127.0.0.1:7400"
 
 # Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then
-# served only there: /v1/cluster, /metrics, /debug and the web app's cluster page. Set it if
-# --http is publicly reachable. By default --http serves everything.
+# served only there: /v1/cluster, /metrics, /debug and the web app's cluster page. Whoever
+# reaches it reads the metrics and the state of the nodes without a token, so keep it private.
+# By default --http serves everything, to those who have a token.
 #admin: "HOST:PORT"
 
 # Address for data between nodes, encrypted. 0.0.0.0 means all addresses, IPv4 and IPv6.
@@ -126,8 +127,8 @@
 #link-previews: false
 
 # SMTP server for email such as password resets: smtp://USER@HOST:587, which must support
-# STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default email is
-# written to the log, so anyone who can read the log can reset passwords.
+# STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. Without it no email
+# is sent, and only grapevine user reset resets a password.
 #smtp: "URL"
 
 # File with the password of the user in --smtp.
@@ -145,9 +146,9 @@
 #public-url: "URL"
 
 # Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. One of the
-# nodes takes each backup. Bucket credentials come from AWS_ACCESS_KEY_ID and
-# AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add
-# ?endpoint=URL. Off by default.
+# nodes takes each backup. Only the cluster secret opens them, so keep a copy of it elsewhere.
+# Bucket credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from
+# ~/.aws/credentials. For providers other than Amazon, add ?endpoint=URL. Off by default.
 #backup-to: "DIR"
 
 # Time between backups, such as 24h or 30m. The first is taken immediately.
@@ -160,9 +161,12 @@
 # Exclude the contents of media and other files from scheduled backups.
 #backup-without-files: false
 
-# Encrypt scheduled backups to these age public keys (age1…). Restoring needs one of the
-# private keys; the nodes do not.
+# Encrypt scheduled backups to these age public keys (age1…), instead of with the cluster
+# secret. Restoring needs one of the private keys; the nodes do not.
 #backup-recipients: ["KEY"]
+
+# Do not encrypt scheduled backups. Anyone who can read them can then read direct messages.
+#backup-unencrypted: false
 
 # Serve HTTPS at --public-url, on ports 443 and 80, with a certificate that the cluster gets
 # and renews by itself. Set it on all nodes. Using it accepts the terms of service of the
@@ -216,3 +220,7 @@
 
 # Allow the operator to cut or slow down links to other nodes. For tests only.
 #unsafe-faults: false
+
+# Without --smtp, write email to the log. Anyone who can read the log can then take over
+# accounts. For tests only.
+#unsafe-log-mail: false

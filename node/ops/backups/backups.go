@@ -14,6 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/tasks"
 	"grapevine/store"
 	"grapevine/store/archive"
@@ -26,8 +28,12 @@ type Config struct {
 	Every    time.Duration   // from the start of one backup to the start of the next
 	Keep     int             // the newest backups to keep; 0 keeps all
 
-	// Recipients are the keys to which backups and their blocks are encrypted, if any.
-	Recipients archive.Recipients
+	// Backups and their blocks are encrypted to Recipients or, without any, with the current one of Secrets. They are
+	// not if Unencrypted is set, or Secrets is nil.
+	Recipients  archive.Recipients
+	Secrets     *secrets.Keyring
+	Unencrypted bool
+	Version     schema.ClusterVersion
 	// Spool is the directory for the temporary file of archive.Stream.
 	Spool string
 

@@ -125,6 +125,7 @@ type manifest struct {
 	Lacking   int64  `json:"lacking,omitempty"`
 	Files     bool   `json:"files"`
 	Encrypted bool   `json:"encrypted"`
+	BySecret  bool   `json:"by_secret,omitempty"` // it is encrypted with Secret
 	Secret    string `json:"secret"`
 	Bytes     int64  `json:"bytes"` // of the file
 	Checksum  string `json:"xxh3"`

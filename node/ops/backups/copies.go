@@ -14,14 +14,16 @@ import (
 // sweep that sees it writes a pin: a list of all blocks that exist then. They are kept for as long as the file is.
 
 // pinnedKeys returns the blocks that such files may use. It writes the pins that are missing, and removes those of files that are gone.
-func (t target) pinnedKeys(ctx context.Context, l listing, present []archive.SharedName) (map[archive.SharedKey]bool, error) {
+func (t target) pinnedKeys(
+	ctx context.Context, l listing, present []archive.SharedName, identities archive.Identities,
+) (map[archive.SharedKey]bool, error) {
 	keys, stale := map[archive.SharedKey]bool{}, slices.Clone(l.pins)
 	for _, f := range l.copies() {
 		pin := fmt.Sprintf("%s/%016x.%s", t.catalog(), digestOf(f), pinned)
 		stale = slices.DeleteFunc(stale, func(name string) bool { return name == pin })
 		names, err := t.readNames(ctx, pin)
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, archive.ErrDamaged) {
-			if !t.mayUseBlocks(ctx, f.Name) {
+			if !t.mayUseBlocks(ctx, f.Name, identities) {
 				continue
 			}
 			names, err = present, t.writeNames(ctx, pin, present)
@@ -56,8 +58,8 @@ func isScheduled(f archive.FileInfo) bool {
 }
 
 // mayUseBlocks is true unless a file's header shows that it needs none of the cluster's shared blocks.
-func (t target) mayUseBlocks(ctx context.Context, name string) bool {
-	f, err := t.Open(ctx, name)
+func (t target) mayUseBlocks(ctx context.Context, name string, identities archive.Identities) bool {
+	f, err := archive.Open(ctx, t, name, identities)
 	if err != nil {
 		return true
 	}

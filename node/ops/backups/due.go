@@ -52,12 +52,13 @@ func (w *Worker) due(ctx context.Context, isResponsible bool) (time.Duration, er
 	}
 	// An empty cluster next to the backups of another is probably its replacement. Its own would pass for the newest.
 	awaitsRestore := state.IsEmpty && len(l.others) > 0
-	var last time.Time
+	var newest entry
 	for _, e := range l.entries {
 		if !awaitsRestore && e.counts() && w.damage[e.backup] == "" && e.taken.After(state.Restored) && !e.taken.After(w.cfg.Now()) {
-			last = e.taken
+			newest = e
 		}
 	}
+	last := newest.taken
 	w.mu.Lock()
 	w.last = last
 	w.mu.Unlock()
@@ -66,7 +67,7 @@ func (w *Worker) due(ctx context.Context, isResponsible bool) (time.Duration, er
 		return min(holdInterval, w.cfg.Every), nil
 	case since <= time.Second: // names have whole seconds
 		return soon, nil
-	case w.isDamaged:
+	case w.isDamaged, w.isOutdated(ctx, t, newest):
 		return w.backoff(), nil
 	}
 	return max(w.until(last), w.backoff()), nil

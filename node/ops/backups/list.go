@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,15 +20,13 @@ const listPatience = 5 * time.Second
 
 // List returns the backups in this node's storage, including those of other clusters.
 func (w *Worker) List(ctx context.Context) (apitypes.BackupList, error) {
-	w.mu.Lock()
-	cfg := w.cfg
-	w.mu.Unlock()
+	cfg := w.config()
 	if cfg.Storage == nil {
 		return apitypes.BackupList{}, social.Errorf(social.Conflict, "this node makes no scheduled backups; set --backup-to, or ask a node that has it")
 	}
 	checking, cancel := context.WithTimeout(ctx, listPatience)
 	defer cancel()
-	items, err := list(ctx, checking, cfg.Storage, archive.Identities{})
+	items, err := list(ctx, checking, cfg.Storage, cfg.identities())
 	if err != nil {
 		err = social.Errorf(social.Conflict, "the backups cannot be listed: %v", err)
 	}
@@ -103,7 +102,7 @@ func (t target) describe(ctx, checking context.Context, keys archive.Identities)
 }
 
 func (m manifest) addTo(b *apitypes.StoredBackup) {
-	b.Rows, b.Blocks, b.Secret, b.Encrypted = &m.Rows, m.Blocks, m.Secret, m.Encrypted
+	b.Rows, b.Blocks, b.Secret, b.Encrypted, b.BySecret = &m.Rows, m.Blocks, m.Secret, m.Encrypted, m.BySecret
 	if !m.Files {
 		b.Detail = "it has no file contents"
 	} else if m.Lacking > 0 {
@@ -125,6 +124,9 @@ func read(ctx context.Context, s archive.Storage, keys archive.Identities, b *ap
 
 func readSummary(ctx context.Context, s archive.Storage, keys archive.Identities, b *apitypes.StoredBackup, withBlocks bool) error {
 	f, err := archive.Open(ctx, s, b.Name, archive.Identities{})
+	if needs, ok := errors.AsType[*archive.SecretError](err); ok {
+		b.Secret, b.BySecret = needs.Secret, true
+	}
 	if b.Encrypted = errors.Is(err, archive.ErrEncrypted); b.Encrypted {
 		f, err = archive.Open(ctx, s, b.Name, keys)
 	}
@@ -138,13 +140,16 @@ func readSummary(ctx context.Context, s archive.Storage, keys archive.Identities
 	}
 	defer in.Close()
 	h := in.Header()
-	b.Taken, b.Cluster, b.Secret = h.Taken.Truncate(time.Second), h.Cluster, h.Secret
+	b.Taken, b.Cluster, b.Secret = h.Taken.Truncate(time.Second), h.Cluster, cmp.Or(b.Secret, h.Secret)
 	if !withBlocks {
 		in.SkipContent()
 	}
 	sum, err := in.Finish()
 	if err == nil {
-		manifest{Rows: sum.Rows, Blocks: sum.Blocks, Lacking: sum.Lacking, Files: h.Files, Secret: h.Secret, Encrypted: b.Encrypted}.addTo(b)
+		manifest{
+			Rows: sum.Rows, Blocks: sum.Blocks, Lacking: sum.Lacking, Files: h.Files,
+			Secret: b.Secret, Encrypted: b.Encrypted, BySecret: b.BySecret,
+		}.addTo(b)
 	}
 	if err == nil && !sum.Whole() {
 		partial := fmt.Sprintf("it has only one node's data, %d of %d partitions", sum.Partitions, h.Partitions())
@@ -155,6 +160,8 @@ func readSummary(ctx context.Context, s archive.Storage, keys archive.Identities
 
 func whyUnchecked(err error) string {
 	switch {
+	case errors.As(err, new(*archive.SecretError)):
+		return "it is encrypted; to read it, give backup list the location, and its secret with --secret-file"
 	case errors.Is(err, archive.ErrEncrypted), errors.Is(err, archive.ErrIdentity):
 		return "it is encrypted; to read it, give backup list the location and --identity"
 	case errors.Is(err, context.DeadlineExceeded):

@@ -38,7 +38,7 @@ func (w *Worker) prune(ctx context.Context, t target, made backup) error {
 		}
 	}
 	cleaned := clean(ctx, t, superseded)
-	return cmp.Or(sweep(ctx, t), refused, cleaned)
+	return cmp.Or(sweep(ctx, t, w.cfg.identities()), refused, cleaned)
 }
 
 // expired returns the backups to remove. Those dated in the future by a wrong clock count as the
@@ -97,8 +97,8 @@ func clean(ctx context.Context, t target, of func(backup) bool) error {
 }
 
 // sweep removes the blocks that no backup needs.
-func sweep(ctx context.Context, t target) error {
-	files, err := unneeded(ctx, t)
+func sweep(ctx context.Context, t target, keys archive.Identities) error {
+	files, err := unneeded(ctx, t, keys)
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func sweep(ctx context.Context, t target) error {
 // unneeded returns the files of blocks that no backup uses or can come to use, so they may be removed
 // at any later time. It returns none while a backup is unfinished. The blocks are listed first, so
 // that the claim of the backup that stored one is older than the listing of the catalog.
-func unneeded(ctx context.Context, t target) (files []string, err error) {
+func unneeded(ctx context.Context, t target, keys archive.Identities) (files []string, err error) {
 	unused := map[archive.SharedName]struct{}{}
 	err = t.Walk(ctx, archive.SharedFolder(t.cluster), func(f archive.FileInfo) {
 		if name, ok := archive.ParseSharedName(f.Name); ok && f.Name == name.Path(t.cluster) {
@@ -140,7 +140,7 @@ func unneeded(ctx context.Context, t target) (files []string, err error) {
 		}
 	}
 	present := sorted(slices.Collect(maps.Keys(unused)))
-	isPinned, err := t.pinnedKeys(ctx, l, present)
+	isPinned, err := t.pinnedKeys(ctx, l, present, keys)
 	for i := len(claimed) - 1; i >= 0 && len(unused) > 0 && err == nil; i-- {
 		var used []archive.SharedName
 		used, err = t.readNames(ctx, t.path(claimed[i], receipt))

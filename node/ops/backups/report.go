@@ -11,7 +11,7 @@ import (
 
 // Problems reports that no backup has succeeded yet, or that the newest is damaged or older than two
 // intervals. Only nodes that are responsible for backups report this. The cause is only logged,
-// because health problems are public.
+// because a monitor sees health problems.
 func (w *Worker) Problems() []apitypes.HealthProblem {
 	w.mu.Lock()
 	defer w.mu.Unlock()

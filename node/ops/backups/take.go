@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -98,6 +99,8 @@ func (w *Worker) write(ctx context.Context, t target) (*written, error) {
 // fill stores the file of a backup and its new blocks.
 func (w *Worker) fill(ctx context.Context, t target, b *written) error {
 	blocks := &pool{target: t, cfg: w.cfg, batch: b.batch(), turn: int(b.taken.UnixNano() / int64(w.cfg.Every))}
+	to := w.cfg.recipients()
+	blocks.cfg.Recipients = to // a rotation must not change them halfway
 	var sharer *archive.Sharer
 	if w.cfg.Block != nil {
 		if err := blocks.load(ctx); err != nil {
@@ -108,14 +111,15 @@ func (w *Worker) fill(ctx context.Context, t target, b *written) error {
 	var s archive.Summary
 	file := &measured{Hasher: xxh3.New()}
 	err := t.Write(ctx, b.name(t.cluster), func(out io.Writer) error {
-		return archive.Stream(io.MultiWriter(out, file), w.cfg.Recipients, w.cfg.Spool, func(f archive.File) (err error) {
+		return archive.Stream(io.MultiWriter(out, file), to, w.cfg.Spool, func(f archive.File) (err error) {
 			s, err = w.cfg.Take(ctx, f, sharer)
 			return err
 		})
 	})
 	b.manifest = manifest{
-		Rows: s.Rows, Blocks: s.Blocks, Lacking: s.Lacking, Files: s.Header.Files, Secret: s.Header.Secret,
-		Encrypted: w.cfg.Recipients.Any(), Bytes: file.size, Checksum: checksumOf(file.Hasher),
+		Rows: s.Rows, Blocks: s.Blocks, Lacking: s.Lacking, Files: s.Header.Files,
+		Secret: cmp.Or(to.Secret(), s.Header.Secret), Encrypted: to.Any(), BySecret: to.Secret() != "",
+		Bytes: file.size, Checksum: checksumOf(file.Hasher),
 	}
 	b.added, b.bytes = blocks.added, file.size+blocks.bytes
 	b.blocks, b.unread = blocks.used()

@@ -30,8 +30,8 @@ func publicKinds() []Kind {
 			"directory on other storage",
 	}, {
 		Code: BackupsUnencrypted, Severity: warning, Check: CheckPublicAccess, Lack: "backup_encryption",
-		Advice: "make a key with `age-keygen -o backup-key.txt`, keep that file away from the nodes, and run " +
-			"`grapevine config set --backup-recipients PUBLIC-KEY --secret-file FILE`",
+		Advice: "run `grapevine config unset backup-unencrypted --secret-file FILE`, or remove that flag from the " +
+			"nodes, and keep a copy of the cluster secret elsewhere",
 	}, {
 		Code: NoSignUpLimit, Severity: warning, Check: CheckPublicAccess, Lack: "sign_up_limit",
 		Advice: "run `grapevine config set --signups-per-minute 10 --secret-file FILE`, and restart one node at " +

@@ -47,7 +47,7 @@ func risks() []risk {
 	}, {
 		finding.BackupsUnencrypted.Found("scheduled backups are not encrypted: " +
 			"whoever can read them can read direct messages and email addresses"),
-		func(n publicNode) bool { return n.has("backup-to") && !n.has("backup-recipients") },
+		func(n publicNode) bool { return n.has("backup-to") && n.has("backup-unencrypted") },
 	}, {
 		finding.NoSignUpLimit.Found("there is no sign-up limit: one client can create any number of accounts"),
 		without("signups-per-minute"),

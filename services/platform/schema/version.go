@@ -47,6 +47,10 @@ var Issuers = feature(Feature{
 	Name: "keys, webhooks and invitations that end with their issuers", Version: 7, Before: omitted,
 })
 
+// EncryptedBackups is the encryption of scheduled backups with the cluster secret. The previous release could not
+// restore them.
+var EncryptedBackups = feature(Feature{Name: "scheduled backups that the cluster secret encrypts", Version: 7})
+
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 

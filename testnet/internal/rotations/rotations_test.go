@@ -270,6 +270,7 @@ func TestTheOldSecretMakesNoValidToken(t *testing.T) {
 		login := client.Login{Username: "ada", Password: password}
 		for what, accepted := range map[string]bool{
 			"the operator token":           c.accepts("/v1/cluster/secret", oldSecret.OperatorToken()),
+			"the monitoring token":         c.accepts("/metrics", oldSecret.MonitorToken()),
 			"a new login":                  c.accepts("/v1/users/me", must(thief.as("").LogIn(ctx, login)).Token),
 			"a token of an existing login": c.accepts("/v1/users/me", must(thief.as(ada.Token).Renew(ctx)).Token),
 			"the token of an app":          c.accepts("/api/v1/accounts/verify_credentials", thief.authorize("ada")),
@@ -278,6 +279,9 @@ func TestTheOldSecretMakesNoValidToken(t *testing.T) {
 			if accepted {
 				t.Errorf("%s is accepted", what)
 			}
+		}
+		if !c.accepts("/metrics", newSecret.MonitorToken()) {
+			t.Error("the new monitoring token is refused")
 		}
 		code := must(thief.operator().GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true})).Code
 		if err := c.as("").ResetPassword(ctx, code, "the thief's password"); client.StatusOf(err) != http.StatusNotFound {
@@ -314,12 +318,27 @@ func TestABackupOpensWithTheSecretOfItsTime(t *testing.T) {
 	})
 }
 
+func TestAClusterWithoutTheSecretOfABackupCannotRestoreIt(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, thief := newCluster(t, oldSecret, 1), newCluster(t, oldSecret, 1)
+		c.signUp("ada")
+		c.rotate()
+		_, err := thief.operator().RestoreAll(t.Context(), bytes.NewReader(c.backUp()), false, nil)
+		if !strings.Contains(fmt.Sprint(err), "needs the cluster secret with the ID "+newSecret.ID()) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
 func TestARestoreWithAnotherSecretSaysWhatIsLostAndKeepsSecondFactorsOn(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, other := newCluster(t, oldSecret, 1), newCluster(t, newSecret, 1)
 		ada := c.signUp("ada")
-		if got := other.restore(c.backUp()); got != (client.Unreadable{SecondFactors: 1, FederationKeys: 1}) {
+		var plain bytes.Buffer
+		must(c.operator().BackUp(t.Context(), &plain, client.BackupOptions{Unencrypted: true}, nil))
+		if got := other.restore(plain.Bytes()); got != (client.Unreadable{SecondFactors: 1, FederationKeys: 1}) {
 			t.Errorf("unreadable: %+v", got)
 		}
 		time.Sleep(time.Minute)
