@@ -35,7 +35,7 @@ func (n *Node) buildAccounts(p platformParts) (a accountParts, err error) {
 		Ended: p.logIns.ended, HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute,
 		Policy: n.policy, Mail: p.mail, CountGuess: n.shareGuesses(p.homes), OwnersHaveAll: n.store.OwnersHaveAll,
 		MembersOnly: n.policy.MembersOnly, HasFederated: n.policy.HasFederated, PublicURL: n.cfg.PublicURL,
-		SendsEmail: func() bool { return true }, // MERGE
+		SendsEmail: p.mail.IsOn,
 	})
 	if err != nil {
 		return a, fmt.Errorf("users: %w", err)

@@ -52,7 +52,7 @@ func TestWithoutAMailServerAResetIsRefusedAndTheLogHasNoAddressOrCode(t *testing
 					s.Refused(http.StatusConflict, "grapevine user reset")(err)
 					s.Equal("true", client.CodeOf(err) == social.CodeEmailNotSetUp)
 				}
-				code := testenv.Must(s.Operator().GiveResetCode(ctx, "@ada", false)).Code
+				code := testenv.Must(s.Operator().GiveResetCode(ctx, "@ada", social.StaffReset{})).Code
 				s.Succeeds(visitor.ResetPassword(ctx, code, "another long password"))
 				time.Sleep(time.Hour)
 				if text := log.String(); strings.Contains(text, ada.Email) || strings.Contains(text, `"code"`) {

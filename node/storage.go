@@ -63,7 +63,7 @@ func (n *Node) openStore() error {
 		Router:  n.deps.Router, Yield: n.deps.Yield, Found: initialCluster(n.cfg, n.deps),
 		Weight: n.cfg.Weight, AutoWeight: n.autoWeight(), Zone: n.cfg.Zone, Edge: n.cfg.Edge,
 		IsRestarted: n.deps.IsRestarted,
-		Indexed: schema.Indexed, Cached: cached, Defaults: n.version.Defaults, Stamp: schema.Stamp,
+		Indexed:     schema.Indexed, Cached: cached, Defaults: n.version.Defaults, Stamp: schema.Stamp,
 		Admit: n.version.Admit, Coordinated: n.coordinated, StandIn: n.standIns.call, Related: schema.Related,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, Derived: n.derived,

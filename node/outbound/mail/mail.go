@@ -144,13 +144,13 @@ func (s *Service) SendTest(ctx context.Context, to string) error {
 var errNoServer = social.Errorf(social.Conflict, "this community cannot send email; ask an admin for a reset code, "+
 	"which `grapevine user reset NAME` prints").WithCode(social.CodeEmailNotSetUp)
 
-// isOff reports whether mail has nowhere to go.
-func (s *Service) isOff() bool { return s.currentServer() == nil && !s.cfg.LogsMail }
+// IsOn reports whether mail has somewhere to go.
+func (s *Service) IsOn() bool { return s.currentServer() != nil || s.cfg.LogsMail }
 
 // Send queues a message for sending. Without a server it fails for a reset, with social.CodeEmailNotSetUp, and drops
 // any other message, since the action that caused it stands without it.
 func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
-	switch isOff := s.isOff(); {
+	switch isOff := !s.IsOn(); {
 	case isOff && m.Template == social.MailReset:
 		return errNoServer
 	case isOff:
@@ -171,7 +171,7 @@ func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
 // so the caller cannot tell whether there are any. The languages of the request come before the account's.
 // Without a server it fails like Send.
 func (s *Service) SendReset(ctx context.Context, username, address string) error {
-	if s.isOff() {
+	if !s.IsOn() {
 		return errNoServer
 	}
 	return s.submit(ctx, task{Username: username, Address: address, Languages: social.RequestLanguages(ctx)})

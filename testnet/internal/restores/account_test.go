@@ -268,7 +268,7 @@ func TestARestoredAccountKeepsTheNamesThatItGotAfterTheBackup(t *testing.T) {
 		ada, bob := w.signUp("ada"), w.signUp("bob")
 		backup := w.backUp()
 		must(ada.UpdateUser(w.ctx, client.Me, client.UserPatch{Username: new("lovelace")}))
-		w.do(ada.DeleteUser(w.ctx, client.Me))
+		w.do(ada.DeleteUser(w.ctx, client.Me, password))
 		w.settle()
 		w.equal("ada", w.restore(backup, "ada").Username)
 		time.Sleep(2 * time.Minute) // longer than an abandoned claim lasts
