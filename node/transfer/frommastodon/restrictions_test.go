@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"grapevine/node/transfer/frommastodon"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 
@@ -57,9 +58,14 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 				t.Errorf("a visitor gets %d at %s, or reads a local-only post", reply.Code, path)
 			}
 		}
-		scheduler, _ := f.LogIn(0, "bob", password)
-		jobs := f.Ask(0, scheduler.Session.Token, "GET", "/v1/queues/grapevine.posts/jobs").Body.String()
-		f.Equal("3", strings.Count(jobs, `"local_only":true`))
+		var scheduler social.User
+		f.Expect(200, 0, nil, "GET", "/v1/users/@bob", nil, &scheduler)
+		jobs, localOnly := schema.Of(schema.FamilyJob, scheduler.ID, "", false, 9), 0
+		for _, job := range must(f.Nodes[0].Store().Scan(f.T.Context(), jobs)) {
+			first, _ := job.Row.First()
+			localOnly += strings.Count(string(first.Value), `"local_only":true`)
+		}
+		f.Equal("3", localOnly) // the public ones
 		f.Settle()
 		f.Equal("[]", f.eve.Inbox())
 

@@ -19,8 +19,6 @@ type set map[string]bool
 // user is an account. A relation between two accounts is stored with the one that created
 // it.
 type user struct {
-	renames int
-
 	id, name, display, bio string
 	follows, blocks, mutes set // ids of users
 	agreed                 set // users with whom this one has agreed to be friends
@@ -34,6 +32,7 @@ type user struct {
 	followRequests       set            // locked users whom this one has requested to follow
 	mutedThreads         map[string]int // with the number of notifications when each was muted
 	mutedWord            string
+	renames              int
 	followedTags         set
 }
 
