@@ -64,6 +64,7 @@ func warnOfInvitations(c *console, as *client.Client, user string) error {
 			ending = append(ending, social.Access{ID: i.Code, CreatedAt: social.TimeOf(i.Code)})
 		}
 	}
-	printAccess(c, "These invitations end. To keep one, run `grapevine community adopt CODE`, now or later:", ending)
+	adopt := c.adaptAdvice("`grapevine community adopt CODE --secret-file FILE`")
+	printAccess(c, "These invitations end. To keep one, run "+adopt+", now or later:", ending)
 	return err
 }

@@ -294,8 +294,8 @@ func (v *rotateVerb) finish(c *console, out rotated, file string, next config.Se
 	}
 	fmt.Fprintf(c.out, "The cluster secret is changed. The new one (%s) is in %s: keep a copy elsewhere, since backups from now on need it.\n", out.ID, out.SecretFile)
 	fmt.Fprintf(c.out, "Earlier backups need the old one%s. Programs that use the operator token need the new token, from `grapevine token --secret-file FILE`.\n", within(out.OldSecretFile))
-	fmt.Fprintln(c.out, "If the token had leaked, also check who has a role, and what `grapevine config` and "+
-		"`grapevine community sso` show.")
+	fmt.Fprintln(c.out, "If the token had leaked, also check who has a role, and the mail server, "+
+		"where backups go, and the provider of single sign-on.")
 	return nil
 }
 

@@ -117,7 +117,7 @@ func (c *Client) SetRole(ctx context.Context, ref string, role social.Role) (out
 }
 
 // GiveResetCode emails a code for ResetPassword to an account or, if that is impossible, returns it.
-func (c *Client) GiveResetCode(ctx context.Context, ref string, how social.StaffReset) (out social.ResetCode, err error) {
+func (c *Client) GiveResetCode(ctx context.Context, ref string, how StaffReset) (out ResetCode, err error) {
 	q := url.Values{"two_factor": {strconv.FormatBool(how.TwoFactor)}}
 	if how.ShowCode {
 		q.Set("show_code", "true")

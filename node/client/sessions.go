@@ -41,7 +41,8 @@ func (c *Client) LogOut(ctx context.Context) error {
 	return c.call(ctx, "DELETE", "/v1/sessions/current", nil, nil)
 }
 
-// LogOutEverywhere ends all sessions of the client's account, and what they have created, apart from some IDs of Access.
+// LogOutEverywhere ends all sessions of the client's account, and what they have created, apart from some IDs
+// of Access.
 func (c *Client) LogOutEverywhere(ctx context.Context, keep ...string) error {
 	return c.call(ctx, "DELETE", "/v1/sessions"+keepQuery(keep), nil, nil)
 }
@@ -52,8 +53,8 @@ func (c *Client) CurrentSession(ctx context.Context) (out CurrentSession, err er
 }
 
 // Access lists what can read or act for the client's account, or for the operator, without a login. ending, unless it
-// is empty, selects what would end with the login of that ID, or with all for social.EndingAll.
-func (c *Client) Access(ctx context.Context, ending string, page social.PageRequest) (out social.Page[social.Access], err error) {
+// is empty, selects what would end with the login of that ID, or with all for EndingAll.
+func (c *Client) Access(ctx context.Context, ending string, page PageRequest) (out social.Page[Access], err error) {
 	q := pageValues(page)
 	if ending != "" {
 		q.Set("ending", ending)

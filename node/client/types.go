@@ -66,6 +66,7 @@ type (
 
 	Access               = social.Access
 	AccessKind           = social.AccessKind
+	AccessEvent          = social.AccessEvent
 	PostingDefaults      = social.PostingDefaults
 	PostingDefaultsPatch = social.PostingDefaultsPatch
 	Community            = social.Community
@@ -119,9 +120,10 @@ type (
 	JobSchedule   = social.JobSchedule
 	DeliveryState = social.DeliveryState
 
-	Security  = social.Security
-	Enrolment = social.Enrolment
-	ResetCode = social.ResetCode
+	Security   = social.Security
+	Enrolment  = social.Enrolment
+	ResetCode  = social.ResetCode
+	StaffReset = social.StaffReset
 
 	Role          = social.Role
 	Standing      = social.Standing
@@ -340,13 +342,36 @@ const (
 	DeliveryDead      = social.DeliveryDead
 )
 
+// The events that end Access.
+const (
+	EventLogOut           = social.EventLogOut
+	EventLogInRevoked     = social.EventLogInRevoked
+	EventLogOutEverywhere = social.EventLogOutEverywhere
+	EventPasswordChange   = social.EventPasswordChange
+	EventReset            = social.EventReset
+	EventSuspension       = social.EventSuspension
+	EventDemotion         = social.EventDemotion
+	EventDeletion         = social.EventDeletion
+	EventKeyRevoked       = social.EventKeyRevoked
+	EventRotation         = social.EventRotation
+)
+
+// EndingAll is for Client.Access.
+const EndingAll = social.EndingAll
+
 // The kinds of Access.
 const (
-	AccessEmail         = social.AccessEmail
-	AccessWebhook       = social.AccessWebhook
-	AccessS3Key         = social.AccessS3Key
-	AccessWorkerToken   = social.AccessWorkerToken
-	AccessScheduledPost = social.AccessScheduledPost
+	AccessLogIn          = social.AccessLogIn
+	AccessApp            = social.AccessApp
+	AccessPush           = social.AccessPush
+	AccessInvitation     = social.AccessInvitation
+	AccessResetCode      = social.AccessResetCode
+	AccessApplicationKey = social.AccessApplicationKey
+	AccessEmail          = social.AccessEmail
+	AccessWebhook        = social.AccessWebhook
+	AccessS3Key          = social.AccessS3Key
+	AccessWorkerToken    = social.AccessWorkerToken
+	AccessScheduledPost  = social.AccessScheduledPost
 )
 
 type (

@@ -249,7 +249,8 @@ func TestMediaOfAMembersOnlyCommunityNeedsASignatureOrAToken(t *testing.T) {
 func TestTurningMembersOnlyOnEndsWhatVisitorsHaveOpen(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		key := func(public bool) string {
-			return testenv.Must(w.As(simcluster.Operator, 0).CreateApplicationKey(w.T.Context(), client.NewApplicationKey{Application: "site", Private: !public, Days: 1})).Key
+			wanted := client.NewApplicationKey{Application: "site", Private: !public, Days: 1}
+			return testenv.Must(w.Operator().CreateApplicationKey(w.T.Context(), wanted)).Key
 		}
 		public, full := key(true), key(false)
 		var open sync.WaitGroup

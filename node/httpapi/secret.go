@@ -45,10 +45,10 @@ func (a *api) secretRoutes() {
 	register(a, operator, huma.Operation{
 		OperationID: "rotate-secret", Method: http.MethodPost, Path: "/v1/cluster/secret/rotate", Tags: tags,
 		Summary: "Change the cluster secret",
-		Description: "It ends the application keys, webhooks and invitations that the operator has created, apart from `keep`. " +
-			"The nodes finish it by themselves; from now on, send the operator token of the new secret. Repeating the request " +
-			"adds the nodes that have joined since. 409 while a node is down, or another rotation is under way. " +
-			"Keep the old secret: without the cluster, only it opens the backups that were made until now.",
+		Description: "It ends the application keys, webhooks and invitations that the operator has created, apart " +
+			"from `keep`. The nodes finish it by themselves; from now on, send the operator token of the new secret. " +
+			"Repeating the request adds the nodes that have joined since. 409 while a node is down, or another " +
+			"rotation is under way.",
 
 		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusConflict},
 	}, func(ctx context.Context, in *struct{ Body apitypes.NewSecret }) (*secretReply, error) {

@@ -92,7 +92,8 @@ func (k *Keeper) Status() apitypes.Secret {
 		}
 	}
 	if awaited := k.awaited(s); s.Phase != done || len(awaited) > 0 {
-		chosen := slices.DeleteFunc(texts(s.latest().Replaces), func(g string) bool { return g == string(secrets.OfOperator) })
+		isAlways := func(g secrets.Group) bool { return g == secrets.OfOperator }
+		chosen := texts(slices.DeleteFunc(slices.Clone(s.latest().Replaces), isAlways))
 		out.Rotation = &apitypes.Rotation{
 			To: s.latest().Secret.ID(), Phase: s.Phase.String(), Replaces: chosen,
 			Nodes: texts(slices.Sorted(maps.Keys(s.Nodes))), Waiting: texts(awaited),

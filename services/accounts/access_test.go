@@ -17,7 +17,8 @@ import (
 // resetPassword recovers ada's account with the operator's code, and logs her in.
 func resetPassword(w *simcluster.Simulation, node int) {
 	ctx := w.T.Context()
-	w.Succeeds(w.As(simcluster.Visitor, node).ResetPassword(ctx, testenv.Must(w.As(simcluster.Operator, node).GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true})).Code, simcluster.Password))
+	given := testenv.Must(w.As(simcluster.Operator, node).GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true}))
+	w.Succeeds(w.As(simcluster.Visitor, node).ResetPassword(ctx, given.Code, simcluster.Password))
 	w.Tokens["ada"] = testenv.Must(w.OpenSession(node, "ada", simcluster.Password)).Token
 }
 

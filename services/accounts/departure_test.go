@@ -89,7 +89,8 @@ func deleteDuringSplit(s *simcluster.Simulation, lone int) {
 	s.Net.Partition([]p2p.NodeID{s.Nodes[lone].Name}, []p2p.NodeID{s.Nodes[one].Name, s.Nodes[other].Name})
 	time.Sleep(5 * time.Second)
 	ada.Seen, bob.Seen = "", "" // new sessions, since the old ones list writes on the other side of the split
-	s.Expect(http.StatusNoContent, one, &simcluster.Account{Session: ada.Session}, "DELETE", "/v1/users/@ada", simcluster.Proof, nil)
+	elsewhere := &simcluster.Account{Session: ada.Session}
+	s.Expect(http.StatusNoContent, one, elsewhere, "DELETE", "/v1/users/@ada", simcluster.Proof, nil)
 	late := interact(s, lone, ada, lone, bob, "wine")
 	spared := replyRows(bob, react(s, lone, bob, ada.ID, made[0]))
 	s.Expect(http.StatusOK, lone, ada, "PATCH", "/v1/users/@ada", map[string]string{"bio": "still here"}, nil)

@@ -92,7 +92,8 @@ func TestAfterAResetAPasskeyNoLongerReplacesThePassword(t *testing.T) {
 	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
 		ctx, visitor := w.T.Context(), w.As(simcluster.Visitor, 0)
 		reset := func(twoFactor bool) {
-			w.Succeeds(visitor.ResetPassword(ctx, testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", social.StaffReset{TwoFactor: twoFactor, ShowCode: true})).Code, simcluster.Password))
+			given := testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", social.StaffReset{TwoFactor: twoFactor}))
+			w.Succeeds(visitor.ResetPassword(ctx, given.Code, simcluster.Password))
 		}
 		key, _ := addKey(w, "ada", true)
 		earlier := testenv.Must(useKey(w, key, client.FirstFactor{}))

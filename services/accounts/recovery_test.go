@@ -101,7 +101,8 @@ func TestSecondFactorIsRequiredAndSingleUse(t *testing.T) {
 		w.Refused(401, "wrong")(logIn(2, recovery[1]))
 
 		for _, unlock := range []bool{false, true} {
-			w.Succeeds(w.As(simcluster.Visitor, 1).ResetPassword(ctx, testenv.Must(w.As(simcluster.Operator, 0).GiveResetCode(ctx, "@eve", social.StaffReset{TwoFactor: unlock, ShowCode: true})).Code, simcluster.Password))
+			given := testenv.Must(w.Operator().GiveResetCode(ctx, "@eve", social.StaffReset{TwoFactor: unlock, ShowCode: true}))
+			w.Succeeds(w.As(simcluster.Visitor, 1).ResetPassword(ctx, given.Code, simcluster.Password))
 			w.Equal("true", (logIn(2, "") == nil) == unlock)
 		}
 	})

@@ -61,7 +61,7 @@ func TestEachSharedInboxGetsAnActivityOnce(t *testing.T) {
 
 		m.Post(0, ada, "goodbye @"+zoe.Address)
 		m.idle()
-		m.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/"+ada.ID, map[string]string{"password": "a long password"}, nil)
+		m.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/"+ada.ID, textFields{"password": testPassword}, nil)
 		m.wantGot("Create Delete Create Delete", servers...)
 		m.NothingRemains(ada, []string{post}, schema.Received(social.RemoteID(zoe.URI), fmt.Sprint(follow["id"])))
 	})
@@ -244,7 +244,7 @@ func TestADeletionIsSentOnceAndOnlyForAPost(t *testing.T) {
 		m.Expect(http.StatusNoContent, 0, ada, "PUT", "/v1/posts/"+theirs+"/like", nil, nil)
 		m.idle()
 		before := []string{m.got(zoe.Server), m.got(liked.Server)}
-		m.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/"+ada.ID, map[string]string{"password": "a long password"}, nil)
+		m.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/"+ada.ID, textFields{"password": testPassword}, nil)
 		m.wantGot(before[0]+" Delete", zoe.Server)
 		m.wantGot(before[1]+" Delete", liked.Server)
 	})
@@ -345,7 +345,7 @@ func TestARestoredAccountKeepsItsKeySendsNoOldPostsAndAsksToFollowAgain(t *testi
 		m.wantGot("Create Follow", zoe.Server)
 		key := m.publishedKey(0, ada)
 		mustValue(m.Operator().BackUp(ctx, backup, client.BackupOptions{}, nil))
-		m.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/me", map[string]string{"password": "a long password"}, nil)
+		m.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/me", textFields{"password": testPassword}, nil)
 		m.idle()
 		sent := m.got(zoe.Server)
 

@@ -170,7 +170,8 @@ func (s *Service) EnableInvite(ctx context.Context, who social.Identity, code st
 	if err != nil {
 		return err
 	}
-	return s.commit(ctx, s.entry(by, social.ActInvite, invite.Code, terms(invite)), schema.Set(schema.Invite(invite.Code), issuer))
+	logged := s.entry(by, social.ActInvite, invite.Code, terms(invite))
+	return s.commit(ctx, logged, schema.Set(schema.Invite(invite.Code), issuer))
 }
 
 // EndInvite deletes an invitation. Accounts that were created with it are unaffected.

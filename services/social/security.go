@@ -88,7 +88,7 @@ type ApplicationKey struct {
 type NewApplicationKey struct {
 	Application string `json:"application" minLength:"1" maxLength:"64" doc:"A name of your choice. Several keys can share it."`
 	Private     bool   `json:"private,omitempty" doc:"Also give access to private data, such as direct messages."`
-	PublicOnly  bool   `json:"public_only,omitempty" doc:"Give access only to public data, which is the default."`
+	PublicOnly  bool   `json:"public_only,omitempty" doc:"Give access only to public data, which is the default, even with private."`
 	Accounts    bool   `json:"accounts,omitempty" doc:"Also let it create accounts for the application, and log them in."`
 	Days        int    `json:"days,omitempty" minimum:"1" maximum:"36500" default:"365" doc:"How long the key is valid."`
 }

@@ -40,7 +40,8 @@ func TestMembersWhoseWayToLogInIsGoneSetAPassword(t *testing.T) {
 		mail := f.Mailed()
 		f.Equal("1 sso@mail.example", len(mail), mail[0].To)
 		f.Succeeds(browser.ResetPassword(ctx, mail[0].Code, password))
-		f.Succeeds(browser.ResetPassword(ctx, must(f.Operator().GiveResetCode(ctx, "@keyed", social.StaffReset{ShowCode: true})).Code, password)) // whose key is damaged
+		given := must(f.Operator().GiveResetCode(ctx, "@keyed", social.StaffReset{ShowCode: true})) // its key is damaged
+		f.Succeeds(browser.ResetPassword(ctx, given.Code, password))
 		f.Equal("201 201", f.logIn("sso", password, ""), f.logIn("keyed", password, ""))
 	})
 }

@@ -167,5 +167,6 @@ func invitation(k store.Key, _ crdt.Row) (social.Access, error) {
 func applicationKey(_ store.Key, row crdt.Row) (social.Access, error) {
 	key, err := schema.DecodeDocument[social.ApplicationKey](row)
 	listed, _ := row.First()
-	return social.Access{Target: key.ID, Name: key.Application, CreatedAt: *cmp.Or(key.CreatedAt, new(listed.Time.Time()))}, err
+	created := cmp.Or(key.CreatedAt, new(listed.Time.Time()))
+	return social.Access{Target: key.ID, Name: key.Application, CreatedAt: *created}, err
 }

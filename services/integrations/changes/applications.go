@@ -102,11 +102,9 @@ func (a *Applications) checkEnded(d social.ApplicationKey, revocations []crdt.Ro
 
 // Create creates a key. The key's text is available only in the result.
 func (a *Applications) Create(ctx context.Context, n social.NewApplicationKey) (social.ApplicationKey, error) {
-	if n.Private && n.PublicOnly {
-		return social.ApplicationKey{}, social.InvalidField("private", "contradicts public_only; send one of them")
-	}
 	now := a.Now().Truncate(time.Millisecond)
-	k := Key{Application: n.Application, Public: !n.Private, Issued: now, Until: now.AddDate(0, 0, n.Days).Truncate(time.Second)}
+	k := Key{Application: n.Application, Issued: now, Until: now.AddDate(0, 0, n.Days).Truncate(time.Second)}
+	k.Public = !n.Private || n.PublicOnly
 	k.Accounts, k.secret = n.Accounts, a.Secrets.Load().Current()
 	text, err := NewKeys(k.secret.Key(KeyPurpose)).Encode(k)
 	if err != nil {

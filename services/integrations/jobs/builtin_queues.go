@@ -30,7 +30,7 @@ type Work = func(ctx context.Context, who social.Identity, job social.LeasedJob)
 
 func isBuiltin(queue string) bool { return strings.HasPrefix(queue, social.BuiltinQueuePrefix) }
 
-// actsForAccount reports whether the jobs of a queue post or follow as their account, so that they end with their issuers.
+// actsForAccount reports whether the jobs of a queue post or follow as their account, and so end with their issuers.
 func actsForAccount(queue string) bool {
 	return queue == social.PostsQueue || queue == social.ImportsQueue
 }

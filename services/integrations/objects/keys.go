@@ -130,7 +130,8 @@ func (s *Service) key(ctx, revocations context.Context, user, id string) (social
 		return social.AccessKey{}, cmp.Or(err, error(noKey))
 	}
 	k, err := schema.DecodeAccessKey(user+id, rows[0])
-	k.SecretKey = secretOf(s.cfg.Secrets.Load().Named(schema.TextOf(rows[0], schema.FieldSecretID), secrets.APIKeys), user+id)
+	cluster := s.cfg.Secrets.Load().Named(schema.TextOf(rows[0], schema.FieldSecretID), secrets.APIKeys)
+	k.SecretKey = secretOf(cluster, user+id)
 	return k, err
 }
 

@@ -276,7 +276,8 @@ func (s *Service) Rotate(ctx context.Context, who social.Identity, id, key strin
 			keys = h.Keys
 		}
 		h.Secret = secretText(signingKey(s.cfg.Secrets, id, keys.Current))
-		return h.Webhook, s.change(tx, who, h, []store.FieldValue{{ID: schema.FieldWebhookKeys, Value: schema.EncodeWebhookKeys(keys)}})
+		rotated := store.FieldValue{ID: schema.FieldWebhookKeys, Value: schema.EncodeWebhookKeys(keys)}
+		return h.Webhook, s.change(tx, who, h, []store.FieldValue{rotated})
 	})
 }
 

@@ -43,7 +43,7 @@ func IssuerOf(row crdt.Row) (i Issuer, _ error) {
 	return i, nil
 }
 
-// Distrusted is the key of a login that another has revoked. Unlike Revoked it stays, as what that login has issued may.
+// Distrusted is the key of a login that another has revoked. Unlike Revoked, it is kept for good.
 func Distrusted(user, login string) store.Key { return pair(FamilyDistrusted, user, login) }
 
 // Mark returns a value for FieldLoggedOut or FieldDemoted that it has never had.

@@ -184,7 +184,7 @@ func (s LastState) HadCredential(user string, field uint8, value string) bool {
 	return s.has(digest(Credential(user), field, value))
 }
 
-// WasLoggedOutSince reports whether the account is known to have been logged out everywhere after a credential was saved.
+// WasLoggedOutSince reports whether the account is known to have been logged out everywhere since a backup.
 func (s LastState) WasLoggedOutSince(user string, saved crdt.Row) bool {
 	hasMark := s.has(digest(Credential(user), FieldLoggedOut))
 	return hasMark && !s.HadCredential(user, FieldLoggedOut, TextOf(saved, FieldLoggedOut))

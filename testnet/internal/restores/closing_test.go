@@ -35,7 +35,8 @@ func (w *world) status(_ any, err error) int { return client.StatusOf(err) }
 func (w *world) resetPassword(name string) member {
 	w.t.Helper()
 	w.equal("401", w.status(w.at(2, "").LogIn(w.ctx, client.Login{Username: name, Password: password})))
-	w.do(w.at(2, "").ResetPassword(w.ctx, must(w.operator(1).GiveResetCode(w.ctx, "@"+name, social.StaffReset{TwoFactor: true, ShowCode: true})).Code, password))
+	given := must(w.operator(1).GiveResetCode(w.ctx, "@"+name, social.StaffReset{TwoFactor: true, ShowCode: true}))
+	w.do(w.at(2, "").ResetPassword(w.ctx, given.Code, password))
 	return w.logIn(name)
 }
 
