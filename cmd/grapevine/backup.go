@@ -71,6 +71,9 @@ func (v *backupVerb) Run(c *console) error {
 	if options.Key, err = v.key(c, api); err != nil {
 		return err
 	}
+	if options.Key != nil {
+		warnOfHeldUpgrade(c, api)
+	}
 	var summary archive.Summary
 	take := func(w io.Writer) (err error) {
 		summary, err = api.BackUp(c.ctx, w, options, c.progress("partitions"))

@@ -112,6 +112,14 @@ func (v *backupVerb) key(c *console, api *client.Client) (*client.BackupKey, err
 	return new(client.BackupKey(backups.KeyOf(local[0]))), nil
 }
 
+// warnOfHeldUpgrade says that the previous release cannot restore a backup, while the cluster may go back to that.
+func warnOfHeldUpgrade(c *console, api *client.Client) {
+	if h, err := api.Health(c.ctx); err == nil && (h.Upgrade == nil || !h.Upgrade.Finalized) {
+		fmt.Fprintln(c.err, "Warning: the previous release cannot open this backup. For one to go back with, "+
+			"add --recipients.")
+	}
+}
+
 // keepTheSecret is said when backups are set up or made.
 const keepTheSecret = "Without it the backup cannot be read, so keep a copy of the secret somewhere else."
 

@@ -55,6 +55,7 @@ func withIssuer(t *testing.T, o origin, test func(*issuer)) {
 		w.app.session(0, "7", "zoe")
 		w.app.setPassword("@zoe")
 		w.Succeeds(w.Operator().SetRole(w.T.Context(), "@zoe", social.RoleAdmin))
+		w.Settle()
 		switch w.Tokens["zoe"] = w.logIn(); o {
 		case memberLogIn:
 			w.token = w.logIn()
@@ -423,17 +424,32 @@ func TestAnInvitationOutlastsItsIssuerOnceOtherStaffHaveEnabledIt(t *testing.T) 
 	})
 }
 
+// dropIssuer leaves a row as the previous release would have written it.
+func (w *issuer) dropIssuer(row store.Key) {
+	drop := schema.Set(row, schema.Text(schema.FieldIssuer, ""))
+	w.Succeeds(w.Nodes[0].Store().Write(w.T.Context(), store.Write{Mutations: []store.Mutation{drop}}))
+	w.Settle()
+}
+
+func TestAKeyOfAnEarlierReleaseEndsOnlyWithALaterLogoutEverywhere(t *testing.T) {
+	withIssuer(t, memberLogIn, func(w *issuer) { // whose account has had one
+		works := grantAccessKey(w)
+		user := testenv.Must(w.api().CurrentSession(w.T.Context())).User.ID
+		id := testenv.Must(w.api().AccessKeys(w.T.Context())).Items[0].AccessKey
+		w.dropIssuer(schema.AccessKey(user, strings.TrimPrefix(id, user)))
+		w.Equal("true", works())
+		events()[social.EventLogOutEverywhere].happen(w)
+		w.Equal("false", works())
+	})
+}
+
 func TestAnInvitationOfAnEarlierReleaseEndsWithTheModeratorInTheAuditLog(t *testing.T) {
 	withIssuer(t, memberLogIn, func(w *issuer) {
-		w.Succeeds(w.Operator().SetRole(w.T.Context(), "@bob", social.RoleModerator))
-		w.token = w.Tokens["bob"] // whose account has no mark, as before the upgrade
 		ctx, works := w.T.Context(), grantInvitation(w)
 		made := testenv.Must(w.Operator().Invites(ctx, social.PageRequest{})).Items[0]
-		unrecorded := schema.Set(schema.Invite(made.Code), schema.Text(schema.FieldIssuer, ""))
-		w.Succeeds(w.Nodes[0].Store().Write(ctx, store.Write{Mutations: []store.Mutation{unrecorded}}))
-		w.Settle()
+		w.dropIssuer(schema.Invite(made.Code))
 		w.Equal(fmt.Sprint(made), testenv.Must(w.Operator().Invites(ctx, social.PageRequest{})).Items[0])
-		w.Succeeds(w.Operator().SetRole(ctx, "@bob", social.RoleMember))
+		w.Succeeds(w.Operator().SetRole(ctx, "@zoe", social.RoleMember))
 		w.Equal("false", works())
 	})
 }

@@ -255,7 +255,8 @@ func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, 
 	}
 	ms := []store.Mutation{schema.Set(schema.User(u.ID), field), listed}
 	if role.Rank() < u.Role.Rank() {
-		ms = append(ms, schema.Set(schema.Credential(u.ID), schema.Mark(schema.FieldDemoted, social.EventDemotion)))
+		mark := schema.Mark(schema.FieldDemoted, social.EventDemotion, s.Now())
+		ms = append(ms, schema.Set(schema.Credential(u.ID), mark))
 	}
 	u.Role = role
 	err = s.commit(ctx, s.entryOn(by, social.ActRole, u, string(role)), ms...)

@@ -50,7 +50,8 @@ func (s *Service) sanction(ctx, tx context.Context, a social.Action, m target, k
 		}
 		if listed, fields = append(listed, named...), append(fields, kind.Value(left)); kind == schema.Suspension() {
 			// Lifting it ends logins and invitations from the other side of a split.
-			ms = append(ms, schema.NextGeneration(a.User, a.CreatedAt, schema.Mark(schema.FieldDemoted, social.EventSuspension)))
+			mark := schema.Mark(schema.FieldDemoted, social.EventSuspension, a.CreatedAt)
+			ms = append(ms, schema.NextGeneration(a.User, a.CreatedAt, mark))
 		}
 	}
 	if a.Action == social.ActSuspend && m.user.Origin != nil {

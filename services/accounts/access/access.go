@@ -98,7 +98,7 @@ func (s Service) wouldEnd(who social.Identity, a social.Access, ending string) b
 	case who.User == social.Operators:
 		return ending == social.EndingAll && a.Kind.EndsWith(social.EventRotation)
 	case ending == social.EndingAll:
-		return a.Kind.EndsWith(social.EventLogOutEverywhere) && s.Version.Enables(schema.Issuers)
+		return a.Kind.EndsWith(social.EventLogOutEverywhere)
 	}
 	return a.LogIn == ending && ending != who.TokenID && a.Kind.EndsWith(social.EventLogInRevoked)
 }

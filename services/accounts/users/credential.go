@@ -64,7 +64,7 @@ func (s *Service) LogOutEverywhere(ctx context.Context, who social.Identity, kee
 func (s *Service) logOutAll(
 	ctx context.Context, who social.Identity, e social.AccessEvent, keep []string, fields ...store.FieldValue,
 ) error {
-	mark := schema.Mark(schema.FieldLoggedOut, e)
+	mark := schema.Mark(schema.FieldLoggedOut, e, s.now())
 	ms, err := s.access.Keep(ctx, who, keep, string(mark.Value))
 	if err != nil {
 		return err

@@ -342,7 +342,7 @@ func (s *Service) endAccess(a account, p purpose) []store.FieldValue {
 	reset := rand.Text()
 	fields := []store.FieldValue{
 		schema.Text(schema.FieldReset, reset), schema.Text(schema.FieldNewFactor, ""),
-		schema.Mark(schema.FieldLoggedOut, social.EventLogOutEverywhere),
+		schema.Mark(schema.FieldLoggedOut, social.EventLogOutEverywhere, s.now()),
 	}
 	if a.Email != "" { // otherwise the unconfirmed address is the one with which its owner logs in
 		fields = append(fields, schema.Text(schema.FieldNewEmail, ""))

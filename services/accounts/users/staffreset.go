@@ -50,8 +50,13 @@ func (s *Service) ResetCode(ctx context.Context, u social.User, how social.Staff
 // checkIssuer refuses the codes from staff if their issuer is no longer trusted.
 func (s *Service) checkIssuer(ctx context.Context, a account) error {
 	by, err := schema.IssuerOf(a.credential)
-	if err != nil || by.Account == "" { // the operator's codes end with the secret that has signed them
+	switch {
+	case err != nil:
 		return err
+	case !by.Unrecorded.IsZero(): // the previous release showed codes to moderators
+		return errNoCode
+	case by.Account == "": // the operator's codes end with the secret that has signed them
+		return nil
 	}
 	ended, err := s.access.Issuers.EndedForOthers(ctx, social.AccessResetCode, issuers.Issued{By: by})
 	if err == nil && ended[0] != "" {

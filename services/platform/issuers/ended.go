@@ -105,7 +105,7 @@ func (s Service) IsKeyRotated(key social.ApplicationKey) (bool, error) {
 	return len(events) > 0 || !s.Secrets.Load().KeepsSince(key.SecretID, created, secrets.APIKeys), nil
 }
 
-// history is an issuer with the events that are known to have happened to it. Some may be "".
+// history is an issuer with the events that are known to have happened to it.
 type history struct {
 	by     schema.Issuer
 	events []social.AccessEvent
@@ -115,8 +115,7 @@ func ofAccount(by schema.Issuer, credential crdt.Row, isReset bool) (events []so
 	if isReset {
 		events = append(events, social.EventReset)
 	}
-	events = append(events, schema.EventSince(credential, schema.FieldLoggedOut, by.LoggedOut))
-	return append(events, schema.EventSince(credential, schema.FieldDemoted, by.Demoted))
+	return append(events, by.EventsSince(credential)...)
 }
 
 // ofStanding covers the events that have left no mark, because they came before the upgrade or overtook the request.

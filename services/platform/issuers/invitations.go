@@ -36,8 +36,9 @@ func (s Service) Invitations(ctx context.Context, entries []store.Entry) ([]soci
 // inviter returns the issuer of an invitation. If an earlier release has written that, the audit log names the
 // moderator, in the first such entry that follows the code.
 func (s Service) inviter(ctx context.Context, e store.Entry) (schema.Issuer, error) {
-	if schema.IsSet(e.Row, schema.FieldIssuer) {
-		return schema.IssuerOf(e.Row)
+	by, err := schema.IssuerOf(e.Row)
+	if err != nil || by.Unrecorded.IsZero() {
+		return by, err
 	}
 	logged, err := s.Rows.Scan(ctx, schema.ActionsSince(e.Key.Sort, nearbyActions))
 	if err != nil {
@@ -49,9 +50,9 @@ func (s Service) inviter(ctx context.Context, e store.Entry) (schema.Issuer, err
 			continue
 		}
 		if _, isAccount := social.SlotOf(a.Moderator); isAccount {
-			return schema.Issuer{Account: a.Moderator, IsStaff: true}, nil
+			by.Account, by.IsStaff = a.Moderator, true
 		}
 		break
 	}
-	return schema.Issuer{}, nil
+	return by, nil
 }

@@ -1,7 +1,7 @@
 package schema
 
 import (
-	"crypto/rand"
+	"time"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -26,6 +26,8 @@ type Issuer struct {
 	Demoted   string `json:"demoted,omitempty"`
 	// Secret is the ID of the cluster secret whose operator token was used.
 	Secret string `json:"secret,omitempty"`
+	// Unrecorded is when the row was written, if it has no issuer. The previous release may have, after a mark.
+	Unrecorded time.Time `json:"-"`
 }
 
 // Field returns the field that records the issuer.
@@ -33,12 +35,15 @@ func (i Issuer) Field() store.FieldValue {
 	return store.FieldValue{ID: FieldIssuer, Value: Document(i)}
 }
 
-// IssuerOf returns the issuer of a row, which is zero if it has none.
+// IssuerOf returns the issuer of a row.
 func IssuerOf(row crdt.Row) (i Issuer, _ error) {
-	if f, _ := row.Field(FieldIssuer); len(f.Value) > 0 {
-		if err := json.Unmarshal(f.Value, &i); err != nil {
-			return i, fmt.Errorf("issuer: %w", err)
-		}
+	f, _ := row.Field(FieldIssuer)
+	if len(f.Value) == 0 {
+		born, _ := row.Last()
+		return Issuer{Unrecorded: born.Time.Time()}, nil
+	}
+	if err := json.Unmarshal(f.Value, &i); err != nil {
+		return i, fmt.Errorf("issuer: %w", err)
 	}
 	return i, nil
 }
@@ -47,18 +52,22 @@ func IssuerOf(row crdt.Row) (i Issuer, _ error) {
 func Distrusted(user, login string) store.Key { return pair(FamilyDistrusted, user, login) }
 
 // Mark returns a value for FieldLoggedOut or FieldDemoted that it has never had.
-func Mark(field uint8, e social.AccessEvent) store.FieldValue {
-	return Text(field, string(e)+" "+rand.Text())
+func Mark(field uint8, e social.AccessEvent, now time.Time) store.FieldValue {
+	return Text(field, string(e)+" "+social.NewID(0, now))
 }
 
-// EventSince returns the latest event that has replaced a mark in a field of a credential, or "" if none has.
-func EventSince(credential crdt.Row, field uint8, mark string) social.AccessEvent {
-	now := TextOf(credential, field)
-	if now == mark {
-		return ""
+// EventsSince returns the latest events that have replaced the issuer's marks in its account's credential.
+func (i Issuer) EventsSince(credential crdt.Row) (events []social.AccessEvent) {
+	for _, m := range []struct{ was, is string }{
+		{i.LoggedOut, TextOf(credential, FieldLoggedOut)}, {i.Demoted, TextOf(credential, FieldDemoted)},
+	} {
+		switch event, id, isMark := strings.Cut(m.is, " "); {
+		case m.is == m.was, i.Unrecorded.After(social.TimeOf(id)):
+		case isMark:
+			events = append(events, social.AccessEvent(event))
+		default: // the credential is from a backup that is older than the issuer's mark
+			events = append(events, social.EventReset)
+		}
 	}
-	if event, _, isMark := strings.Cut(now, " "); isMark {
-		return social.AccessEvent(event)
-	}
-	return social.EventReset // the credential is from a backup that is older than the mark
+	return events
 }

@@ -41,10 +41,9 @@ var TimedRemovals = feature(Feature{
 	Name: "removals that win over earlier follows, likes and blocks", Version: 7, Before: written,
 })
 
-// Issuers is FieldIssuer, and the events that are compared with it. Until it is enabled, only a reset disables what
-// an account has created.
+// Issuers is FieldIssuer, and the events that are compared with it. A node with the previous release ignores them.
 var Issuers = feature(Feature{
-	Name: "keys, webhooks and invitations that end with their issuers", Version: 7, Before: omitted,
+	Name: "keeping application keys through a rotation of the secret", Version: 7, Before: written,
 })
 
 // EncryptedBackups is the encryption of scheduled backups with the cluster secret. The previous release could not

@@ -179,6 +179,9 @@ func (s *Service) revive(
 ) (int, error) {
 	named := schema.Text(schema.FieldUsername, name)
 	closed, canLogIn := now.closeCredential(credential.Row, name, &run)
+	if now.last.WasLoggedOutSince(in.Account, credential.Row) {
+		closed = append(closed, schema.Mark(schema.FieldLoggedOut, social.EventLogOutEverywhere, s.Now()))
+	}
 	user.Row = schema.WithFields(now.closeUser(user.Row, history, in.Taken, canLogIn, &run), named)
 	credential.Row = schema.WithFields(credential.Row, schema.NextGeneration(in.Account, s.Now(), append(closed, named, run.field())...).Fields...)
 

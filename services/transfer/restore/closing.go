@@ -38,9 +38,6 @@ func (now state) closeCredential(saved crdt.Row, name string, run *progress) (fi
 	c, _ := schema.DecodeCredential(saved) // a malformed one matches nothing
 	had := func(field uint8, value string) bool { return now.last.HadCredential(now.id, field, value) }
 	fields = []store.FieldValue{schema.Text(schema.FieldNewFactor, "")}
-	if now.last.WasLoggedOutSince(now.id, saved) {
-		fields = append(fields, schema.Mark(schema.FieldLoggedOut, social.EventLogOutEverywhere))
-	}
 	if had(schema.FieldFactor, c.LastPasskey) {
 		c.Factor, fields = "", append(fields, schema.Text(schema.FieldFactor, ""))
 	}

@@ -119,6 +119,19 @@ func TestCredentialsThatWereReplacedSinceTheBackupOpenNothing(t *testing.T) {
 	})
 }
 
+func TestAWebhookThatHasEndedSinceTheBackupComesBackDisabled(t *testing.T) {
+	simulate(t, func(w *world) {
+		ada := w.signUp("ada")
+		hook := must(ada.CreateWebhook(w.ctx, client.NewWebhook{URL: "https://hooks.example/", Events: events}))
+		backup := w.backUp()
+		w.do(ada.LogOutEverywhere(w.ctx))
+		w.deleteAccount(ada)
+		w.restore(backup, "ada")
+		again := must(w.at(2, "").LogIn(w.ctx, client.Login{Username: "ada", Password: password}))
+		w.equal("false", must(w.at(2, again.Token).GetWebhook(w.ctx, hook.ID)).Enabled)
+	})
+}
+
 func TestAnAccountWhoseLastStateHasExpiredComesBackClosed(t *testing.T) {
 	simulate(t, func(w *world) {
 		c := w.populate()
