@@ -92,7 +92,7 @@ func (w *fixture) populate(l *log) population {
 	w.addObjects(ann)
 	w.addJobs(ann)
 	w.must(w.users.LogOut(ctx, ann))
-	w.write(store.Mutation{Key: schema.Distrusted(ann.User, ann.TokenID), Op: store.Put})
+	w.write(store.Mutation{Key: schema.Distrusted(ann.User, "another login"), Op: store.Put})
 	slot, _ := social.SlotOf(ann.User)
 	notice := social.Notice{ID: social.NewID(slot, time.Now()), Kind: social.NoticeRenamed, At: time.Now()}
 	w.write(

@@ -30,7 +30,7 @@ func TestMembersHaveNoAccessToModeration(t *testing.T) {
 		forbidden(w.Reports(w.ctx, w.bob, social.ReportOpen, firstPage))
 		forbidden(w.Log(w.ctx, w.bob, firstPage))
 		forbidden(w.User(w.ctx, w.bob, "@eve"))
-		forbidden(w.Reset(w.ctx, w.bob, "@eve", false))
+		forbidden(w.Reset(w.ctx, w.bob, "@eve", social.StaffReset{}))
 		forbidden(w.Filters(w.ctx, w.bob))
 		forbidden(w.AddFilter(w.ctx, w.bob, social.NewFilter{Phrase: "spam", Action: "block"}))
 		forbidden(w.Invite(w.ctx, w.bob, social.NewInvite{}))
@@ -45,7 +45,7 @@ func TestMembersHaveNoAccessToModeration(t *testing.T) {
 		// These require an admin.
 		forbidden(w.SetRole(w.ctx, w.mia, "@bob", social.RoleModerator))
 		forbidden(w.Configure(w.ctx, w.mia, social.SettingsPatch{NewcomerDays: new(1)}))
-		forbidden(w.Reset(w.ctx, w.mia, "@bob", true))
+		forbidden(w.Reset(w.ctx, w.mia, "@bob", social.StaffReset{TwoFactor: true}))
 	})
 }
 

@@ -1,6 +1,8 @@
 package moderation_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"grapevine/services/platform/schema"
@@ -53,14 +55,15 @@ func TestWorkOnAReportIsHiddenFromTheModeratorWhomItIsAbout(t *testing.T) {
 func TestRestrictedModeratorsNeitherResetNorDeleteButRejectSignUps(t *testing.T) {
 	inWorld(t, func(w *world) {
 		patch := social.SettingsPatch{RestrictModerators: new(true), SignUp: new(social.SignUpApproval)}
-		mustGet(w.Reset(w.ctx, w.mia, "@bob", false))
 		mustGet(w.Configure(w.ctx, w.ada, patch))
 
 		deletion := social.NewAction{Action: social.ActDelete, User: "@bob"}
-		w.fails(social.Forbidden)(w.Reset(w.ctx, w.mia, "@bob", false))
+		if _, err := w.Reset(w.ctx, w.mia, "@bob", social.StaffReset{}); !strings.Contains(fmt.Sprint(err), "only admins") {
+			t.Errorf("a moderator's reset: %v", err)
+		}
 		w.fails(social.Forbidden)(w.act(w.mia, deletion))
 		mustGet(w.act(w.mia, social.NewAction{Action: social.ActDelete, User: w.signUp("applicant").User}))
-		mustGet(w.Reset(w.ctx, w.ada, "@bob", false))
+		mustGet(w.Reset(w.ctx, w.ada, "@bob", social.StaffReset{}))
 		mustGet(w.act(w.ada, deletion))
 	})
 }

@@ -42,6 +42,7 @@ func inWorld(t *testing.T, test func(*world)) {
 		rows := servicetest.New(nil)
 		w := &world{t: t, ctx: t.Context(), rows: rows}
 		rules := &policy.Service{Rows: rows, Current: rows.Current, Now: time.Now}
+		rules.Secrets = secrets.NewKeyring(secrets.Secret{1})
 		accounts := mustGet(users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: rows, Policy: rules, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 		postService := posts.New(posts.Config{Rows: rows, Users: accounts, Policy: rules})
 		rows.OnChange(rules.Invalidate)

@@ -166,8 +166,9 @@ func TestSigningUpCanRequireAnAddressAndAProofOfWork(t *testing.T) {
 		advanceClocks(w, social.UnconfirmedDays*24*time.Hour) // which frees the name
 		w.Refused(403, "expired")(try("cyd", old))
 		fresh := solve(testenv.Must(w.As(simcluster.Visitor, 2).SignUpChallenge(ctx, "cyd")))
-		w.Tokens["cyd"] = testenv.Must(try("cyd", fresh)).Session.Token
-		w.Succeeds(w.As("cyd", 0).UpdateUser(ctx, client.Me, client.UserPatch{Username: new("renamed")}))
+		configure(w, social.SettingsPatch{SignUp: new(social.SignUpApproval)})
+		applicant := testenv.Must(try("cyd", fresh))
+		w.Moderate(0, social.NewAction{Action: social.ActDelete, User: applicant.ID}) // which frees the name again
 		w.Settle()
 		w.Refused(403, "used before")(try("cyd", fresh))
 		w.PostText("eve", 3, "still here")

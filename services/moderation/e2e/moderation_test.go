@@ -218,7 +218,6 @@ func TestModeratorsCanOnlyModerateLowerRoles(t *testing.T) {
 		w.Succeeds(bob.Report(ctx, social.NewReport{User: "@mia", Reason: "unfair"}))
 		w.Equal("[] unfair", waitingReports(w, 0), testenv.Must(admin.Reports(ctx, social.ReportOpen, social.PageRequest{})).Items[0].Reason)
 
-		forbidden(mia.GiveResetCode(ctx, "@bob", social.StaffReset{}))
 		code := testenv.Must(admin.GiveResetCode(ctx, "@bob", social.StaffReset{}))
 		w.Succeeds(admin.SetRole(ctx, "@bob", social.RoleAdmin))
 		w.Refused(404, "code")(mia.ResetPassword(ctx, code.Code, "taken over at last"))

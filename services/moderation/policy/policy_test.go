@@ -9,6 +9,7 @@ import (
 
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -30,6 +31,7 @@ func inCommunity(t *testing.T, test func(*community)) {
 	synctest.Test(t, func(t *testing.T) {
 		rows := servicetest.New(nil)
 		c := &community{&policy.Service{Rows: rows, Current: rows.Current, Now: time.Now}, t, rows, social.NewID(7, time.Now())}
+		c.Secrets = secrets.NewKeyring(secrets.Secret{1})
 		rows.OnChange(c.Invalidate)
 		test(c)
 	})
@@ -39,6 +41,7 @@ func inCommunity(t *testing.T, test func(*community)) {
 func (c *community) nonOwner() *community {
 	other := *c
 	other.Service = &policy.Service{Rows: c.rows, Current: func(context.Context, store.Slot) bool { return false }, Now: time.Now}
+	other.Secrets = c.Secrets
 	return &other
 }
 
