@@ -25,10 +25,10 @@ func (a *api) applicationRoutes() {
 	tags := []string{"changes"}
 	register(a, operator, huma.Operation{
 		OperationID: "create-application-key", Method: http.MethodPost, Path: path, Tags: tags, DefaultStatus: http.StatusCreated,
-		Summary:     "Create an application key; it is shown only once",
+		Summary: "Create an application key; it is shown only once",
 		Description: "It reads the public part of the change feed, and all of it with `private`. " +
 			"With `accounts`, it can also call POST /v1/application/sessions.",
-		Errors:      []int{http.StatusConflict, http.StatusInsufficientStorage},
+		Errors: []int{http.StatusConflict, http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body social.NewApplicationKey }) (*bodyReply[social.ApplicationKey], error) {
 		return with(a.Applications.Create(ctx, in.Body))
 	})

@@ -1,10 +1,10 @@
 package schema
 
 import (
-	"time"
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/social"
