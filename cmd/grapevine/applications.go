@@ -101,15 +101,18 @@ type revokeApplicationVerb struct {
 	operator    `embed:""`
 	destructive `embed:""`
 	Key         string `arg:"" optional:"" help:"The id of a key, or the key itself."`
-	AllOf       string `placeholder:"NAME" help:"Revoke all keys created so far for this application, including unlisted ones."`
+	AllOf       string `xor:"keep" placeholder:"NAME" help:"Revoke all keys created so far for this application, including unlisted ones."`
+	KeepCreated bool   `xor:"keep" help:"Keep what its logins have created. Only for a key that has not leaked."`
 }
 
 // Help implements kong.HelpProvider.
 func (revokeApplicationVerb) Help() string {
 	return `All nodes reject the key from then on, and close the streams that use it. The logins that it made end,
-and the webhooks, keys and scheduled posts that those have created are disabled.
+and the webhooks, keys and scheduled posts that those have created are disabled. If you only replace a key,
+keep these with --keep-created.
 
   grapevine applications revoke ID --data /var/lib/grapevine
+  grapevine applications revoke ID --keep-created --data /var/lib/grapevine
   grapevine applications revoke --all-of warehouse --data /var/lib/grapevine`
 }
 
@@ -128,7 +131,11 @@ func (v *revokeApplicationVerb) Run(c *console) error {
 	case strings.HasPrefix(v.Key, "gvapp_"): // a secret, which is not printed
 		which, target = client.KeyRevocation{Key: v.Key}, "the application key that ends in "+short(v.Key)
 	}
-	if err := v.confirm(c, "revoke %s, and end any logins from that and what they have created", target); err != nil {
+	ending := "any logins from that and what they have created"
+	if which.KeepCreated = v.KeepCreated; v.KeepCreated {
+		ending = "any logins from that"
+	}
+	if err := v.confirm(c, "revoke %s, and end %s", target, ending); err != nil {
 		return err
 	}
 	page, err := api.RevokeApplicationKeys(c.ctx, which)

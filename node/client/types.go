@@ -352,6 +352,7 @@ const (
 	EventSuspension       = social.EventSuspension
 	EventDemotion         = social.EventDemotion
 	EventDeletion         = social.EventDeletion
+	EventKeyReplaced      = social.EventKeyReplaced
 	EventKeyRevoked       = social.EventKeyRevoked
 	EventRotation         = social.EventRotation
 )

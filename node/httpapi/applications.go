@@ -43,7 +43,8 @@ func (a *api) applicationRoutes() {
 		OperationID: "revoke-application-keys", Method: http.MethodPost, Path: path + "/revoke", Tags: tags,
 		Summary: "Revoke a key, or all keys of an application, on all nodes",
 		Description: "Streams that use a revoked key receive no more data and close within a second. " +
-			"The logins that it has made end. The response lists the known keys that were revoked.",
+			"The logins that it has made end, and what those have created is disabled. " +
+			"The response lists the known keys that were revoked.",
 		Errors: []int{http.StatusNotFound, http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body social.KeyRevocation }) (*pageReply[social.ApplicationKey], error) {
 		return whole(a.Applications.Revoke(ctx, in.Body))

@@ -262,6 +262,9 @@ func events() map[social.AccessEvent]event {
 		social.EventDeletion: {anyLogIn, func(w *issuer, _ ...string) {
 			w.Succeeds(w.As("zoe", 2).DeleteUser(w.T.Context(), client.Me, simcluster.Password))
 		}},
+		social.EventKeyReplaced: {[]origin{applicationLogIn}, func(w *issuer, _ ...string) {
+			w.app.revoke(client.KeyRevocation{ID: w.app.key.ID, KeepCreated: true})
+		}},
 		social.EventKeyRevoked: {[]origin{applicationLogIn}, func(w *issuer, _ ...string) {
 			w.app.revoke(client.KeyRevocation{ID: w.app.key.ID})
 		}},
@@ -317,7 +320,7 @@ func TestEachEventEndsExactlyWhatTheTableSays(t *testing.T) {
 	for name, e := range events() {
 		for _, o := range anyIssuer {
 			isHit := slices.Contains(e.to, o)
-			if !isHit && name != social.EventRotation && name != social.EventKeyRevoked {
+			if !isHit && !social.AccessApplicationKey.EndsWith(name) {
 				continue // zoe has nothing to do with the operator token
 			}
 			t.Run(fmt.Sprint(name, " and ", o), func(t *testing.T) {
@@ -409,6 +412,21 @@ func TestWhatARevokedKeyHasLeftStaysEndedAfterItsExpiry(t *testing.T) {
 		w.SkipTime(400 * 24 * time.Hour)
 		newBackend(w.Simulation, "runners") // which removes the expired keys
 		w.Equal("false true", revoked(), expired())
+	})
+}
+
+func TestRevokingAKeyEndsWhatReplacingItHasKeptAndIsNotUndone(t *testing.T) {
+	withIssuer(t, applicationLogIn, func(w *issuer) {
+		works := grantAccessKey(w)
+		var after []bool
+		for _, e := range []social.AccessEvent{social.EventKeyReplaced, social.EventKeyRevoked, social.EventKeyReplaced} {
+			events()[e].happen(w)
+			w.Settle()
+			after = append(after, works())
+		}
+		w.Equal("[true false false]", after)
+		all := client.KeyRevocation{Application: "runners", KeepCreated: true}
+		w.Refused(422, "keep_created")(w.Operator().RevokeApplicationKeys(w.T.Context(), all))
 	})
 }
 

@@ -41,6 +41,7 @@ const (
 	EventSuspension       AccessEvent = "suspension" // even if it was lifted since
 	EventDemotion         AccessEvent = "demotion"
 	EventDeletion         AccessEvent = "deletion"
+	EventKeyReplaced      AccessEvent = "key_replaced" // revoked with KeyRevocation.KeepCreated
 	EventKeyRevoked       AccessEvent = "key_revoked"
 	EventRotation         AccessEvent = "rotation" // of the cluster secret, and so of the operator token
 )
@@ -53,9 +54,9 @@ func distrust(further ...AccessEvent) []AccessEvent {
 
 // endings says which events end each kind of access. What only the password can add, only a reset ends.
 var endings = map[AccessKind][]AccessEvent{
-	AccessLogIn:          distrust(EventSuspension, EventLogOut),
-	AccessPush:           distrust(EventSuspension, EventLogOut),
-	AccessApp:            distrust(EventSuspension),
+	AccessLogIn:          distrust(EventSuspension, EventKeyReplaced, EventLogOut),
+	AccessPush:           distrust(EventSuspension, EventKeyReplaced, EventLogOut),
+	AccessApp:            distrust(EventSuspension, EventKeyReplaced),
 	AccessWebhook:        distrust(),
 	AccessS3Key:          distrust(),
 	AccessWorkerToken:    distrust(),
@@ -63,7 +64,7 @@ var endings = map[AccessKind][]AccessEvent{
 	AccessAutoDelete:     distrust(),
 	AccessInvitation:     distrust(EventSuspension, EventDemotion),
 	AccessResetCode:      distrust(EventSuspension, EventDemotion),
-	AccessApplicationKey: {EventKeyRevoked, EventRotation},
+	AccessApplicationKey: {EventKeyReplaced, EventKeyRevoked, EventRotation},
 	AccessEmail:          {EventReset, EventDeletion},
 	AccessPasskey:        {EventReset, EventDeletion},
 	AccessSingleSignOn:   {EventReset, EventDeletion},
@@ -86,6 +87,7 @@ func (e AccessEvent) Reason() string {
 		EventSuspension:       "the account that created it was suspended",
 		EventDemotion:         "the account that created it has lost its role",
 		EventDeletion:         "the account that created it was deleted",
+		EventKeyReplaced:      "the application key was replaced",
 		EventKeyRevoked:       "the application key was revoked",
 		EventRotation:         "the cluster secret was rotated",
 	}[e]

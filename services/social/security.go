@@ -111,9 +111,10 @@ type ApplicationLogin struct {
 	Data        Data   `json:"data,omitempty" doc:"The profile's data. Used only to create the account."`
 }
 
-// KeyRevocation selects the application keys to revoke. Exactly one field is set.
+// KeyRevocation selects the application keys to revoke. Exactly one of the first three fields is set.
 type KeyRevocation struct {
 	ID          string `json:"id,omitempty" maxLength:"64" doc:"The ID of a key that is listed."`
 	Key         string `json:"key,omitempty" maxLength:"256" doc:"A key itself, listed or not."`
 	Application string `json:"application,omitempty" maxLength:"64" doc:"All keys created so far for this name, listed or not."`
+	KeepCreated bool   `json:"keep_created,omitempty" doc:"Keep the webhooks, keys and scheduled posts that its logins have created. Only for one key that has not leaked."`
 }

@@ -222,7 +222,11 @@ func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]so
 	}
 	for i := range revoked {
 		revoked[i].Revoked = true
-		ms = append(ms, a.revocation(schema.KeyRevocations(revoked[i])[0])...)
+		if row := schema.KeyRevocations(revoked[i])[0]; r.KeepCreated { // which must not undo an earlier revocation
+			ms = append(ms, withCopy(schema.AddBirth(row, []byte(schema.KeyReplacement)))...)
+		} else {
+			ms = append(ms, a.revocation(row)...)
+		}
 	}
 	if _, err := a.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 		return nil, fmt.Errorf("revoke keys: %w", err)
@@ -235,6 +239,9 @@ func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]so
 func (a *Applications) named(ctx context.Context, r social.KeyRevocation) ([]social.ApplicationKey, []store.Mutation, error) {
 	if len(slices.DeleteFunc([]string{r.ID, r.Key, r.Application}, func(s string) bool { return s == "" })) != 1 {
 		return nil, nil, social.InvalidField("id", "give exactly one of id, key and application")
+	}
+	if r.KeepCreated && r.Application != "" {
+		return nil, nil, social.InvalidField("keep_created", "works for one key at a time; give its id")
 	}
 	if r.Key != "" {
 		k, ok := a.open(strings.TrimSpace(r.Key))

@@ -184,18 +184,24 @@ func revocations(by schema.Issuer) (keys []store.Key) {
 }
 
 func (s Service) ofLogIn(by schema.Issuer, revocations []crdt.Row) (social.AccessEvent, error) {
-	switch ofLogIns, ofKey := revocations[:len(by.LogIns)], revocations[len(by.LogIns):]; {
+	ofLogIns, ofKey := revocations[:len(by.LogIns)], revocations[len(by.LogIns):]
+	switch {
 	case slices.ContainsFunc(ofLogIns, crdt.Row.Exists):
 		return social.EventLogInRevoked, nil
 	case by.Key == nil:
 		return "", nil
-	case schema.IsKeyRevoked(*by.Key, ofKey):
+	case schema.IsKeyDistrusted(*by.Key, ofKey):
 		return social.EventKeyRevoked, nil
 	}
-	if isRotated, err := s.IsKeyRotated(*by.Key); !isRotated {
+	switch isRotated, err := s.IsKeyRotated(*by.Key); {
+	case err != nil:
 		return "", err
+	case isRotated:
+		return social.EventRotation, nil
+	case schema.IsKeyRevoked(*by.Key, ofKey):
+		return social.EventKeyReplaced, nil
 	}
-	return social.EventRotation, nil
+	return "", nil
 }
 
 func (s Service) read(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {

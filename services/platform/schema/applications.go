@@ -50,6 +50,15 @@ func IsKeyRevoked(k social.ApplicationKey, rows []crdt.Row) bool {
 	})
 }
 
+// KeyReplacement is the value of a key's own revocation if that keeps what its logins have created.
+const KeyReplacement = "replaced"
+
+// IsKeyDistrusted is IsKeyRevoked without such revocations.
+func IsKeyDistrusted(k social.ApplicationKey, rows []crdt.Row) bool {
+	return slices.ContainsFunc(rows[0].Births, func(b crdt.Birth) bool { return string(b.Value) != KeyReplacement }) ||
+		IsKeyRevoked(k, []crdt.Row{{}, rows[1]})
+}
+
 // ApplicationIdentityID is IdentityID for one of an application's own users. No provider has an empty issuer.
 func ApplicationIdentityID(application, externalID string) string {
 	return IdentityID("", application, externalID)
