@@ -104,7 +104,7 @@ func (c *cleaned) png(b []byte) bool {
 	const signature = 8
 	all := pngChunksOf(b[signature:])
 	c.keep(b[:signature])
-	first, pixelsLeft := map[string][]byte{}, packedSize(all)
+	first, pixelsLeft := map[string][]byte{}, compressedSize(all)
 	for _, chunk := range all {
 		id, data := chunk.id, chunk.data
 		_, isRepeated := first[id]
@@ -126,7 +126,7 @@ func (c *cleaned) png(b []byte) bool {
 		case isRepeated:
 			continue
 		case id == "iCCP":
-			first[id] = cleanProfile(unpackedProfile(data))
+			first[id] = cleanProfile(inflatedProfile(data))
 			c.keep(pngProfile(first[id]))
 			continue
 		}
@@ -162,25 +162,25 @@ func appendPNGChunk(b []byte, id string, data []byte) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b[from:]))
 }
 
-// packedSize returns how many bytes of the IDAT chunks hold pixels. Decoders ignore what follows those.
-func packedSize(chunks []chunk) int {
-	var packed []byte
+// compressedSize returns how many bytes of the IDAT chunks hold pixels. Decoders ignore what follows those.
+func compressedSize(chunks []chunk) int {
+	var compressed []byte
 	for _, c := range chunks {
 		if c.id == "IDAT" {
-			packed = append(packed, c.data...)
+			compressed = append(compressed, c.data...)
 		}
 	}
-	unread := bytes.NewReader(packed)
+	unread := bytes.NewReader(compressed)
 	if r, err := zlib.NewReader(unread); err == nil {
 		_, _ = io.Copy(io.Discard, r) // the decoder has checked it
 	}
-	return len(packed) - unread.Len()
+	return len(compressed) - unread.Len()
 }
 
-// unpackedProfile returns the ICC profile in an iCCP chunk, or nil.
-func unpackedProfile(iCCP []byte) []byte {
-	_, packed, _ := bytes.Cut(iCCP, []byte{0, 0}) // skip the name and the compression method
-	r, err := zlib.NewReader(bytes.NewReader(packed))
+// inflatedProfile returns the ICC profile in an iCCP chunk, or nil.
+func inflatedProfile(iCCP []byte) []byte {
+	_, compressed, _ := bytes.Cut(iCCP, []byte{0, 0}) // skip the name and the compression method
+	r, err := zlib.NewReader(bytes.NewReader(compressed))
 	if err != nil {
 		return nil
 	}
@@ -192,7 +192,7 @@ func unpackedProfile(iCCP []byte) []byte {
 }
 
 // pngSpace returns the colour space that the chunks of a PNG give, in the order of their precedence.
-// That of iCCP is unpacked.
+// That of iCCP is inflated.
 func pngSpace(chunks map[string][]byte) (space colourSpace) {
 	if codes := chunks["cICP"]; len(codes) == 4 {
 		return codedSpace(uint16(codes[0]), uint16(codes[1]))

@@ -242,9 +242,9 @@ func pngProfile(profile []byte) []byte {
 		return nil
 	}
 	b := bytes.NewBufferString("ICC\x00\x00") // its name and the method of compression
-	packer := zlib.NewWriter(b)
-	_, _ = packer.Write(profile) // writing to a buffer cannot fail
-	_ = packer.Close()
+	deflater := zlib.NewWriter(b)
+	_, _ = deflater.Write(profile) // writing to a buffer cannot fail
+	_ = deflater.Close()
 	return appendPNGChunk(nil, "iCCP", b.Bytes())
 }
 

@@ -9,7 +9,7 @@ import "bytes"
 type jpegCoding struct {
 	frame    []byte      // the content of its segment; nil if the image is progressive, as no camera's is
 	tables   [256][]byte // Huffman tables, by the byte with their class and number: 16 counts, then the values
-	interval int         // the units between restart markers, or 0
+	interval int         // the MCUs (minimum coded units) between restart markers, or 0
 }
 
 // note takes the content of a segment.
@@ -38,8 +38,8 @@ func (c *jpegCoding) note(marker byte, content []byte) {
 // blockTables are the Huffman tables for the first coefficient of a block, and for the others.
 type blockTables struct{ first, others []byte }
 
-// units returns the number of units in a scan with a header, and the blocks of each.
-func (c *jpegCoding) units(header fields) (count int, blocks []blockTables) {
+// mcus returns the number of MCUs in a scan with a header, and the blocks of each.
+func (c *jpegCoding) mcus(header fields) (count int, blocks []blockTables) {
 	frame := fields(c.frame)
 	_, height, width := frame.next(1), int(frame.next(2)), int(frame.next(2))
 	sampling, widest, tallest := map[uint32][2]int{}, 1, 1
@@ -51,11 +51,11 @@ func (c *jpegCoding) units(header fields) (count int, blocks []blockTables) {
 	components, across, down := header.next(1), 1, 1
 	for range components {
 		factors, tables := sampling[header.next(1)], header.next(1)
-		perUnit := factors[0] * factors[1]
-		if components == 1 { // each of its blocks is a unit
-			perUnit, across, down = 1, factors[0], factors[1]
+		perMCU := factors[0] * factors[1]
+		if components == 1 { // each of its blocks is an MCU
+			perMCU, across, down = 1, factors[0], factors[1]
 		}
-		for range perUnit {
+		for range perMCU {
 			blocks = append(blocks, blockTables{c.tables[tables>>4], c.tables[16|tables&15]})
 		}
 	}
@@ -65,7 +65,7 @@ func (c *jpegCoding) units(header fields) (count int, blocks []blockTables) {
 
 // trim returns the data of a scan without the bytes that hold no pixels. If it cannot read them, it returns all.
 func (c *jpegCoding) trim(header, data []byte) (trimmed []byte) {
-	left, blocks := c.units(header)
+	left, blocks := c.mcus(header)
 	if left == 0 || len(blocks) == 0 {
 		return data
 	}

@@ -80,8 +80,8 @@ func cleanMessages(content []byte) {
 	var kept []byte
 	all := bytes.ReplaceAll(content, []byte{0, 0, 3}, []byte{0, 0})
 	for rest := all; len(rest) > 0; {
-		kind, afterKind := messageNumber(rest)
-		size, payload := messageNumber(afterKind)
+		kind, afterKind := summedNumber(rest)
+		size, payload := summedNumber(afterKind)
 		if len(afterKind) == 0 || size > len(payload) {
 			break
 		}
@@ -107,8 +107,8 @@ func cleanMessages(content []byte) {
 	content[len(out)+room/256] = byte(room % 256)
 }
 
-// messageNumber reads the type or size of a message: the sum of all bytes up to the first that is less than 255.
-func messageNumber(b []byte) (n int, rest []byte) {
+// summedNumber reads a number as SEI messages and Vorbis code it: the sum of all bytes up to the first below 255.
+func summedNumber(b []byte) (n int, rest []byte) {
 	for i, part := range b {
 		if n += int(part); part < 255 {
 			return n, b[i+1:]

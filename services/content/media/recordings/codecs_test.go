@@ -27,7 +27,7 @@ func TestAFrameLosesACamerasMessageOfAnySizeAndKeepsItsColour(t *testing.T) {
 			t.Fatalf("with %d bytes, it became %x", size, frame)
 		}
 		for len(rest) > 0 {
-			n, payload := messageNumber(rest[1:])
+			n, payload := summedNumber(rest[1:])
 			if rest[0] != 3 || n > len(payload) || bytes.Count(payload[:n], []byte{filler}) != n {
 				t.Fatalf("with %d bytes, %x is no filler", size, rest)
 			}

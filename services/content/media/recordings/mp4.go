@@ -64,6 +64,11 @@ func (s *source) afterTimes(header box) (at, size int64) {
 	return header.from + 4 + 2*size, size
 }
 
+// runEntries returns the offset of the first sample's entry in a trun box with some flags, and the size of each.
+func runEntries(run box, flags int64) (at, stride int64) {
+	return run.from + 8 + 4*(flags&1) + flags&4, 4 * int64(bits.OnesCount64(uint64(flags&0xf00)))
+}
+
 // mp4Track holds the timing of a track.
 type mp4Track struct {
 	perSecond, ticks, samples float64
@@ -81,13 +86,12 @@ func (s *source) probeMP4() (info Info) {
 		}
 		id, size := s.afterTimes(s.child(trak, "tkhd"))
 		t := new(mp4Track)
-		switch handler := s.child(trak, "mdia", "hdlr").from + 8; {
-		case s.has(handler, "soun"):
+		switch handler := s.handler(trak); {
+		case handler == "soun":
 			info.Audio = true
-		case s.has(handler, "vide") && !info.Video:
+		case handler == "vide" && !info.Video:
 			video = t
-			codec := s.bytes(s.child(trak, "mdia", "minf", "stbl", "stsd").from+12, 4)
-			info.RareCodec = slices.Contains(rareCodecs, string(codec))
+			info.RareCodec = slices.Contains(rareCodecs, s.firstEntry(s.child(trak, "mdia", "minf", "stbl")).name)
 			matrix := id + 8 + size + 16
 			info.Video, info.Width, info.Height = true, int(s.big(matrix+36, 2)), int(s.big(matrix+40, 2))
 			if s.big(matrix, 4) == 0 && s.big(matrix+4, 4) != 0 { // a quarter turn
@@ -148,8 +152,7 @@ func (s *source) addFragment(traf box, tracks map[int64]*mp4Track) {
 		case flags&0x100 == 0:
 			t.ticks += float64(samples) * float64(each)
 		default: // each sample has a duration, and up to three more fields
-			stride := 4 * int64(bits.OnesCount64(uint64(flags&0xf00)))
-			for at := run.from + 8 + 4*(flags&1) + flags&4; at < run.to; at += stride {
+			for at, stride := runEntries(run, flags); at < run.to; at += stride {
 				t.ticks += float64(s.big(at, 4))
 			}
 		}

@@ -41,14 +41,14 @@ type mp4Cleaner struct {
 	tracks  map[int64]*track // of video and audio, by ID
 	samples []span           // that are not written yet, in order
 	isSound bool             // of the track that is being written
-	// isUnclear is set if the samples cannot all be located.
-	isUnclear bool
+	// hasFailed is set if the samples cannot all be located.
+	hasFailed bool
 }
 
 func (c *cleaner) mp4() (plays bool) {
 	file := box{to: c.size}
 	m := &mp4Cleaner{cleaner: c, moov: c.child(file, "moov"), tracks: map[int64]*track{}}
-	if m.locateSamples(); m.isUnclear || len(m.samples) == 0 {
+	if m.locateSamples(); m.hasFailed || len(m.samples) == 0 {
 		return false
 	}
 	end := m.samples[len(m.samples)-1].to

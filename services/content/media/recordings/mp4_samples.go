@@ -2,7 +2,6 @@ package recordings
 
 import (
 	"cmp"
-	"math/bits"
 	"slices"
 )
 
@@ -39,9 +38,9 @@ func (s *source) isPlayed(trak box) bool {
 // locateSamples finds the tracks and the samples that are played.
 func (c *mp4Cleaner) locateSamples() {
 	for trak := range c.boxes(c.moov) {
-		if trak.name == "trak" && c.isPlayed(trak) && !c.isUnclear {
+		if trak.name == "trak" && c.isPlayed(trak) && !c.hasFailed {
 			c.locateTrack(trak)
-			c.isUnclear = c.isUnclear || len(c.tracks) > maxTracks
+			c.hasFailed = c.hasFailed || len(c.tracks) > maxTracks
 		}
 	}
 	for trex := range c.boxes(c.child(c.moov, "mvex")) {
@@ -68,7 +67,7 @@ func (c *mp4Cleaner) add(t *track, at, size int64) int64 {
 	case t.clean == nil && last >= 0 && c.samples[last].clean == nil && c.samples[last].to == at:
 		c.samples[last].to = to
 	case int64(len(c.samples)) >= min(maxSpans, c.size/4):
-		c.isUnclear = true
+		c.hasFailed = true
 	default:
 		c.samples = append(c.samples, span{at, to, t.clean})
 	}
@@ -83,7 +82,7 @@ func (c *mp4Cleaner) addEqual(t *track, at, count, size int64) int64 {
 	if t.clean == nil {
 		return c.add(t, at, min(count, c.size/size+1)*size)
 	}
-	for ; count > 0 && at < c.size && !c.isUnclear; count-- {
+	for ; count > 0 && at < c.size && !c.hasFailed; count-- {
 		at = c.add(t, at, size)
 	}
 	return at
@@ -93,7 +92,7 @@ func (c *mp4Cleaner) addEqual(t *track, at, count, size int64) int64 {
 func (c *mp4Cleaner) table(b box, width int64) []byte {
 	size := min(c.big(b.from, 4), max(b.to-b.from-4, 0)/width) * width
 	if size > maxTable {
-		c.isUnclear = true
+		c.hasFailed = true
 		return nil
 	}
 	return c.bytes(b.from+4, size)
@@ -160,11 +159,11 @@ func (s *source) frameCleaner(entry box) func([]byte) {
 	return nil
 }
 
-// soundPackets returns the samples and the bytes in a packet of a sound whose samples are said to have one size. For
+// soundPackets returns the samples and the bytes in a packet of a sound whose samples are listed with one size. For
 // sound with little or no compression, QuickTime counts single samples, and their size is in the sample entry.
-func (s *source) soundPackets(stbl box, said int64) (samples, size int64) {
+func (s *source) soundPackets(stbl box, listed int64) (samples, size int64) {
 	entry, stts := s.firstEntry(stbl), s.child(stbl, "stts").from
-	countsSingly := said == 1 || s.big(stts+4, 4) == 1 && s.big(stts+12, 4) == 1
+	countsSingly := listed == 1 || s.big(stts+4, 4) == 1 && s.big(stts+12, 4) == 1
 	switch version := s.soundVersion(s.child(stbl, "stsd"), entry); {
 	case !countsSingly:
 	case version == 1:
@@ -173,12 +172,12 @@ func (s *source) soundPackets(stbl box, said int64) (samples, size int64) {
 		samples, size = s.big(entry.from+60, 4), s.big(entry.from+56, 4)
 	case entry.name == "ima4":
 		samples, size = 64, 34*s.big(entry.from+16, 2)
-	case said == 1:
+	case listed == 1:
 		fixed := map[string]int64{"ulaw": 1, "alaw": 1, "in24": 3, "in32": 4, "fl32": 4, "fl64": 8}
 		samples, size = 1, s.big(entry.from+16, 2)*cmp.Or(fixed[entry.name], s.big(entry.from+18, 2)/8)
 	}
 	if samples == 0 || size == 0 {
-		return 1, said
+		return 1, listed
 	}
 	return samples, size
 }
@@ -202,7 +201,7 @@ func (c *mp4Cleaner) locateFragment(moof box) {
 		case flags&baseIsMoof != 0:
 			next = moof.start
 		case followsRemoved: // players would look for its samples where those of the removed track were
-			c.isUnclear = true
+			c.hasFailed = true
 		}
 		base, size := next, t.sampleSize
 		if followsRemoved = false; flags&hasSize != 0 {
@@ -226,7 +225,7 @@ func (c *mp4Cleaner) locateRun(t *track, run box, base, next, defaultSize int64)
 	if flags&hasSizes == 0 {
 		return c.addEqual(t, next, count, defaultSize)
 	}
-	at, stride := run.from+8+4*(flags&1)+flags&4, 4*int64(bits.OnesCount64(uint64(flags&0xf00)))
+	at, stride := runEntries(run, flags)
 	if flags&hasDurations != 0 {
 		at += 4
 	}

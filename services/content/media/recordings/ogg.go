@@ -19,35 +19,45 @@ var (
 	pageCRC = newCRC(0x04c11db7)
 )
 
+const (
+	pageHeader          = 27   // bytes, of which the last is the number of segments
+	firstPage, lastPage = 2, 4 // flags
+)
+
+// oggPage returns where the data begins within the page at an offset, and the size of the page.
+func (s *source) oggPage(at int64) (body, size int64) {
+	body = pageHeader + s.big(at+pageHeader-1, 1)
+	size = body
+	for _, n := range s.bytes(at+pageHeader, body-pageHeader) {
+		size += int64(n)
+	}
+	return body, size
+}
+
 // ogg keeps the intact pages of the streams with video or audio, and empties their comments.
 func (c *cleaner) ogg() (plays bool) {
-	const fixed, begins, ends = 27, 2, 4
 	streams := map[uint32]*stream{}
 	for c.at < c.size {
 		if !c.has(c.at, "OggS") {
 			c.at++
 			continue
 		}
-		body := fixed + c.big(c.at+fixed-1, 1)
-		size := body
-		for _, n := range c.bytes(c.at+fixed, body-fixed) {
-			size += int64(n)
-		}
+		body, size := c.oggPage(c.at)
 		page := bytes.Clone(c.bytes(c.at, size))
 		serial, sum := binary.LittleEndian.Uint32(page[14:]), binary.LittleEndian.Uint32(page[22:])
 		isIntact := c.at+size <= c.size && setPageSum(page) == sum
-		if isIntact && page[5]&begins != 0 && len(streams) < maxTracks {
+		if isIntact && page[5]&firstPage != 0 && len(streams) < maxTracks {
 			streams[serial] = newStream(page[body:])
 		}
 		if s := streams[serial]; isIntact && s != nil {
-			s.clean(page[fixed:body], page[body:])
+			s.clean(page[pageHeader:body], page[body:])
 			setPageSum(page)
 			c.put(page)
 			plays = plays || s.packet > 2
 		} else {
 			c.at += size
 		}
-		if page[5]&ends != 0 {
+		if page[5]&lastPage != 0 {
 			delete(streams, serial)
 		}
 	}
@@ -108,8 +118,8 @@ func (codec oggCodec) emptyComments(part []byte, offset int) {
 // cleanVorbisHeaders empties the second of the three packets that WebM has as the configuration of Vorbis. They follow
 // their number and the sizes of the first two.
 func cleanVorbisHeaders(config []byte) {
-	first, rest := messageNumber(config[1:])
-	second, packets := messageNumber(rest)
+	first, rest := summedNumber(config[1:])
+	second, packets := summedNumber(rest)
 	if first+second <= len(packets) {
 		vorbis.emptyComments(packets[first:first+second], 0)
 	}

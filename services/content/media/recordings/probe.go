@@ -164,20 +164,16 @@ func audioFrame(b []byte) (size int64, seconds float64) {
 
 // probeOgg reads the first page of each stream, which names its codec, and the positions in the others.
 func (s *source) probeOgg() (info Info) {
-	const fixed, begins = 27, 2
 	clocks := map[int64]func(position int64) time.Duration{}
 	for at := int64(0); s.has(at, "OggS"); {
-		serial, segments := s.little(at+14, 4), s.big(at+26, 1)
-		body := at + fixed + segments
-		if s.big(at+5, 1)&begins != 0 && len(clocks) < maxTracks {
-			clocks[serial] = s.oggStream(body, &info)
+		serial := s.little(at+14, 4)
+		body, size := s.oggPage(at)
+		if s.big(at+5, 1)&firstPage != 0 && len(clocks) < maxTracks {
+			clocks[serial] = s.oggStream(at+body, &info)
 		} else if clock, position := clocks[serial], s.little(at+6, 8); clock != nil && position > 0 {
 			info.Duration = max(info.Duration, clock(position))
 		}
-		for _, n := range s.bytes(at+fixed, segments) {
-			body += int64(n)
-		}
-		at = body
+		at += size
 	}
 	return info
 }

@@ -31,11 +31,9 @@ var playable = []string{"V_VP8", "V_VP9", "V_AV1", "V_MPEG4/ISO/AVC", "V_MPEGH/I
 // clusters of unknown size and no duration, so the time of the last block is used instead.
 func (s *source) probeWebM() (info Info) {
 	const (
-		tracks, track, video, blockGroup                     = 0x1654ae6b, 0xae, 0xe0, 0xa0
-		tickLength, length, codec, clusterTime               = 0x2ad7b1, 0x4489, 0x86, 0xe7
-		width, height, displayWidth, displayHeight           = 0xb0, 0xba, 0x54b0, 0x54ba
-		block, simpleBlock, projection, roll, nanosPerSecond = 0xa1, 0xa3, 0x7670, 0x7675, 1e9
-		trackNumber                                          = 0xd7
+		video, projection, roll                    = 0xe0, 0x7670, 0x7675
+		tickLength, length, nanosPerSecond         = 0x2ad7b1, 0x4489, 1e9
+		width, height, displayWidth, displayHeight = 0xb0, 0xba, 0x54b0, 0x54ba
 	)
 	values := map[uint64]float64{tickLength: 1e6}
 	var last, videoTrack, frames float64
@@ -49,27 +47,27 @@ func (s *source) probeWebM() (info Info) {
 		size := int64(coded &^ (1 << (7 * sizeBytes)))
 		at += int64(idBytes + sizeBytes)
 		switch id {
-		case ebmlSegment, ebmlInfo, ebmlCluster, tracks, track, video, projection, blockGroup:
+		case ebmlSegment, ebmlInfo, ebmlCluster, ebmlTracks, ebmlTrack, video, projection, ebmlBlockGroup:
 			continue
-		case codec:
+		case ebmlCodec:
 			name := string(s.bytes(at, min(size, 32)))
 			if !info.Video {
-				videoTrack = values[trackNumber]
+				videoTrack = values[ebmlTrackNumber]
 			}
 			info.Video, info.Audio = info.Video || strings.HasPrefix(name, "V_"), info.Audio || strings.HasPrefix(name, "A_")
 			info.Unplayable = info.Unplayable || !slices.ContainsFunc(playable, func(p string) bool { return strings.HasPrefix(name, p) })
-		case trackNumber, tickLength, clusterTime, width, height, displayWidth, displayHeight:
+		case ebmlTrackNumber, tickLength, ebmlClusterTime, width, height, displayWidth, displayHeight:
 			values[id] = float64(s.big(at, min(size, 8)))
 		case length, roll:
 			if values[id] = math.Float64frombits(uint64(s.big(at, 8))); size == 4 {
 				values[id] = float64(math.Float32frombits(uint32(s.big(at, 4))))
 			}
-		case block, simpleBlock: // the number of its track, then its time within the cluster
+		case ebmlBlock, ebmlSimpleBlock: // the number of its track, then its time within the cluster
 			of, n := number(s.bytes(at, 8))
 			if info.Video && float64(of&^(1<<(7*n))) == videoTrack {
 				frames++
 			}
-			last = max(last, values[clusterTime]+float64(int16(s.big(at+int64(n), 2))))
+			last = max(last, values[ebmlClusterTime]+float64(int16(s.big(at+int64(n), 2))))
 		}
 		at += size
 	}

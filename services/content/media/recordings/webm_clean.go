@@ -71,7 +71,7 @@ const maxValue = 32
 type element struct {
 	id        uint64
 	from, to  int64
-	isEndless bool // it ends where one begins that cannot be its child, as browsers record it
+	isUnsized bool // browsers write no size, so it ends where one begins that cannot be its child
 }
 
 // element returns the child that begins at an offset, unless that is damaged.
@@ -83,8 +83,8 @@ func (s *source) element(in element, at int64) (e element, ok bool) {
 		return e, false
 	}
 	size &^= 1 << (7 * sizeBytes) // clear the length marker
-	e = element{id: id, from: at + int64(idBytes+sizeBytes), isEndless: size == 1<<(7*sizeBytes)-1}
-	if e.to = e.from + int64(size); !e.isEndless && e.to <= in.to {
+	e = element{id: id, from: at + int64(idBytes+sizeBytes), isUnsized: size == 1<<(7*sizeBytes)-1}
+	if e.to = e.from + int64(size); !e.isUnsized && e.to <= in.to {
 		return e, true
 	}
 	e.to = in.to // which is also right if the recording was cut off
@@ -141,7 +141,7 @@ func (c *webmCleaner) writeChildren(in element) {
 		switch isNeeded := ok && c.needs(in, e); {
 		case isNeeded:
 			c.write(e)
-		case in.id == ebmlFile && (!ok || e.id != ebmlVoid), ok && in.isEndless && ends(in, e):
+		case in.id == ebmlFile && (!ok || e.id != ebmlVoid), ok && in.isUnsized && ends(in, e):
 			return
 		case !ok:
 			c.void(c.nextCluster(in.to))
@@ -153,7 +153,7 @@ func (c *webmCleaner) writeChildren(in element) {
 	}
 }
 
-// ends reports whether an element ends an endless segment or cluster.
+// ends reports whether an element ends a segment or cluster of unknown size.
 func ends(in, e element) bool {
 	return e.id == ebmlHeader || in.id == ebmlCluster && slices.Contains(neededElements[ebmlSegment], e.id)
 }
