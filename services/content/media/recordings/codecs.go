@@ -36,9 +36,13 @@ func (n nalCodec) cleaner(config []byte) func(frame []byte) {
 	}
 	width := int(config[n.lengthAt]&3) + 1
 	return func(frame []byte) {
+		if bytes.HasPrefix(frame, []byte("\x00"+startCode)) { // it has start codes in place of lengths
+			n.cleanUnits(frame)
+			return
+		}
 		for len(frame) >= width && bigEndian(frame[:width]) <= int64(len(frame)-width) {
 			end := width + int(bigEndian(frame[:width]))
-			n.cleanUnit(frame[width:end])
+			n.cleanUnits(frame[width:end])
 			frame = frame[end:]
 		}
 		clear(frame)
@@ -50,6 +54,30 @@ const configBytes = 22
 
 // The bytes that fill a unit, and that end it.
 const filler, unitEnd = 0xff, 0x80
+
+// startCode separates units that have no lengths. It cannot occur within one.
+const startCode = "\x00\x00\x01"
+
+// cleanUnits cleans what has one length. Older phones put several units there, and some cameras append zeros.
+func (n nalCodec) cleanUnits(b []byte) {
+	for len(b) > 0 {
+		unit, rest, _ := bytes.Cut(b, []byte(startCode))
+		if unit = bytes.TrimRight(unit, "\x00"); n.isCutShort(unit) {
+			unit, rest = b, nil
+		}
+		n.cleanUnit(unit)
+		b = rest
+	}
+}
+
+// isCutShort reports whether a unit is a camera's data that goes on, because it only happens to contain a start code.
+func (n nalCodec) isCutShort(unit []byte) bool {
+	if len(unit) == 0 {
+		return false
+	}
+	isPicture, _ := n.classify(unit[0])
+	return !isPicture && unit[len(unit)-1] != unitEnd
+}
 
 func (n nalCodec) cleanUnit(unit []byte) {
 	if len(unit) <= n.header {
@@ -132,6 +160,10 @@ func escaped(b []byte) (out []byte) {
 func cleanJPEG(frame []byte) {
 	const scan, jfif, adobe = 0xda, 0xe0, 0xee
 	for b := frame[min(2, len(frame)):]; len(b) >= 4 && b[0] == 0xff && b[1] != scan; {
+		if b[1] == 0xff { // padding before a marker
+			b = b[1:]
+			continue
+		}
 		end := min(max(2+int(bigEndian(b[2:4])), 4), len(b))
 		if b[1] > jfif && b[1] != adobe {
 			clear(b[4:end])

@@ -36,10 +36,43 @@ func TestAFrameLosesACamerasMessageOfAnySizeAndKeepsItsColour(t *testing.T) {
 	}
 }
 
+// cleanedFrame cleans a frame of H.264 whose lengths have four bytes.
+func cleanedFrame(frame string) string {
+	b := []byte(frame)
+	h264.cleaner([]byte{1, 0, 0, 0, 3})(b)
+	return string(b)
+}
+
+func withLength(units string) string {
+	return "\x00\x00\x00" + string([]byte{byte(len(units))}) + units
+}
+
+func TestAFrameKeepsItsPictureAndLosesItsPositionHoweverItsUnitsAreSeparated(t *testing.T) {
+	t.Parallel()
+	const start, picture, place, filled = "\x00\x00\x00\x01", "\x65\x88\x84", "\x05\x03GPS", "\x03\x03\xff\xff\xff"
+	for name, frame := range map[string]string{
+		"before the picture, under one length": withLength("\x06" + place + "\x80" + start + picture),
+		"after the picture, under one length":  withLength(picture + start + "\x06" + place + "\x80"),
+		"without lengths":                      start + "\x06" + place + "\x80" + start + picture,
+		"with a zero appended":                 withLength("\x06"+place+"\x80\x00") + withLength(picture),
+	} {
+		if got, want := cleanedFrame(frame), strings.Replace(frame, place, filled, 1); got != want {
+			t.Errorf("%s: it became %q, want %q", name, got, want)
+		}
+	}
+	unescaped := withLength("\x06\x05\x08\x07"+start+"GPS\x80") + withLength(picture)
+	if got := cleanedFrame(unescaped); strings.Contains(got, "GPS") || !strings.HasSuffix(got, withLength(picture)) {
+		t.Errorf("with a start code in the position, it became %q", got)
+	}
+}
+
 func TestAFrameOfMotionJPEGLosesItsEXIFData(t *testing.T) {
 	t.Parallel()
-	frame := []byte("\xff\xd8\xff\xe1\x00\x05GPS\xff\xdb\x00\x03q\xff\xdapixels")
-	if cleanJPEG(frame); string(frame) != "\xff\xd8\xff\xe1\x00\x05\x00\x00\x00\xff\xdb\x00\x03q\xff\xdapixels" {
-		t.Errorf("it became %q", frame)
+	const picture = "\xff\xdb\x00\x03q\xff\xdapixels"
+	for _, padding := range []string{"", "\xff"} {
+		frame := []byte("\xff\xd8\xff\xe1\x00\x05GPS" + padding + picture)
+		if cleanJPEG(frame); string(frame) != "\xff\xd8\xff\xe1\x00\x05\x00\x00\x00"+padding+picture {
+			t.Errorf("it became %q", frame)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package recordings_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -54,6 +55,28 @@ var recorded = map[string]string{
 	"adpcm.wav":     sound + "-c:a adpcm_ms",
 }
 
+// edited has the files that ffmpeg plays, but does not write.
+var edited = map[string]struct {
+	options string
+	edit    func(file []byte) []byte
+}{
+	"joined.mp4": {video + dashcam, joinFirstUnits},
+}
+
+// joinFirstUnits puts the units of H.264 up to the first picture under one length, with start codes between them.
+func joinFirstUnits(file []byte) []byte {
+	const picture = 5
+	be, first := binary.BigEndian, bytes.Index(file, []byte("mdat"))+4
+	for at := first; ; {
+		end := at + 4 + int(be.Uint32(file[at:]))
+		if be.PutUint32(file[at:], 1); file[at+4]&31 == picture {
+			be.PutUint32(file[first:], uint32(end-first-4))
+			return file
+		}
+		at = end
+	}
+}
+
 func TestFFmpegPlaysACleanedFileAsItPlaysTheOriginal(t *testing.T) {
 	t.Parallel()
 	ffmpeg, ffprobe, dir := testenv.Program(t, "ffmpeg"), testenv.Program(t, "ffprobe"), t.TempDir()
@@ -88,6 +111,13 @@ func TestFFmpegPlaysACleanedFileAsItPlaysTheOriginal(t *testing.T) {
 	for name, options := range recorded {
 		t.Run(name, func(t *testing.T) {
 			run(t, ffmpeg, inputs+options+" "+name)
+			expectAlike(t, name)
+		})
+	}
+	for name, e := range edited {
+		t.Run(name, func(t *testing.T) {
+			run(t, ffmpeg, inputs+e.options+" "+name)
+			write(name, e.edit(read(filepath.Join(dir, name))))
 			expectAlike(t, name)
 		})
 	}
