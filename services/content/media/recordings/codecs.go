@@ -49,6 +49,46 @@ func (n nalCodec) cleaner(config []byte) func(frame []byte) {
 	}
 }
 
+// cleanAVCConfig cleans the units in the configuration of H.264, and empties what follows its end (ISO/IEC 14496-15).
+func cleanAVCConfig(config []byte) {
+	const countAt, extension, reservedBits = 5, 4, 0xfc
+	if len(config) <= countAt || config[0] != 1 {
+		return
+	}
+	rest := h264.cleanList(config[countAt+1:], int64(config[countAt]&31)) // sequence parameter sets
+	if len(rest) > 0 {
+		rest = h264.cleanList(rest[1:], int64(rest[0])) // picture parameter sets
+	}
+	if len(rest) >= extension && rest[0]&reservedBits == reservedBits { // the High profiles may have a third list
+		rest = h264.cleanList(rest[extension:], int64(rest[extension-1]))
+	}
+	clear(rest)
+}
+
+// cleanHEVCConfig is cleanAVCConfig for HEVC, which has a list for each type of unit, and so also for SEI messages.
+func cleanHEVCConfig(config []byte) {
+	const countAt, listHeader = 22, 3
+	if len(config) <= countAt || config[0] != 1 {
+		return
+	}
+	rest := config[countAt+1:]
+	for lists := config[countAt]; lists > 0 && len(rest) >= listHeader; lists-- {
+		rest = hevc.cleanList(rest[listHeader:], bigEndian(rest[1:listHeader]))
+	}
+	clear(rest)
+}
+
+// cleanList cleans a number of units in a configuration, and returns what follows them.
+func (n nalCodec) cleanList(b []byte, count int64) (rest []byte) {
+	const width = 2 // of a length
+	for ; count > 0 && len(b) >= width && bigEndian(b[:width]) <= int64(len(b)-width); count-- {
+		end := width + bigEndian(b[:width])
+		n.cleanUnits(b[width:end])
+		b = b[end:]
+	}
+	return b
+}
+
 // configBytes is enough of a configuration for nalCodec.cleaner.
 const configBytes = 22
 
@@ -95,16 +135,30 @@ func (n nalCodec) cleanUnit(unit []byte) {
 	unit[len(unit)-1] = unitEnd
 }
 
-// shownMessages are the types of SEI message that affect playback: timing, cropping, captions and dynamic HDR (4),
-// recovery points, film grain, stereo, orientation, parameter sets, colour, light, and transparency.
-var shownMessages = []int{0, 1, 2, 4, 6, 19, 45, 47, 129, 137, 141, 142, 144, 147, 148, 149, 165, 176}
+// shownMessages are the types of SEI message that affect playback: timing, cropping, recovery points, film grain,
+// stereo, orientation, parameter sets, colour, light, and transparency.
+var shownMessages = []int{0, 1, 2, 6, 19, 45, 47, 129, 137, 141, 142, 144, 147, 148, 149, 165, 176}
 
-// x264 begins the message with that encoder's version, by which decoders work around its faults.
-const x264 = "\xdc\x45\xe9\xbd\xe6\xd9\x48\xb7\x96\x2c\xd8\x20\xd9\x23\xee\xef"
+// shownUserData has the beginnings of the user data that affects playback, by its type of message. The rest is up to a
+// vendor, or captions, which can have a position as subtitles do.
+var shownUserData = map[int][]string{
+	4: { // registered with the ITU, by country and provider
+		"\xb5\x00\x3c", "\xb5\x00\x3b", "\xb5\x00\x3a", "\x26\x00\x04", // HDR10+, Dolby Vision, SL-HDR, HDR Vivid
+		"\xb5\x00\x90", "\xb5\x00\x31GA94\x09", // SMPTE ST 2094
+		"\xb5\x58\x90", // film grain
+	},
+	// The version of x264, by which decoders work around its faults.
+	5: {"\xdc\x45\xe9\xbd\xe6\xd9\x48\xb7\x96\x2c\xd8\x20\xd9\x23\xee\xef"},
+}
+
+func isShown(kind int, payload []byte) bool {
+	begins := func(prefix string) bool { return bytes.HasPrefix(payload, []byte(prefix)) }
+	return slices.Contains(shownMessages, kind) || slices.ContainsFunc(shownUserData[kind], begins)
+}
 
 // cleanMessages keeps the SEI messages that affect playback, and puts filler messages after them.
 func cleanMessages(content []byte) {
-	const fillerType, userData = 3, 5
+	const fillerType = 3
 	var kept []byte
 	all := bytes.ReplaceAll(content, []byte{0, 0, 3}, []byte{0, 0})
 	for rest := all; len(rest) > 0; {
@@ -113,7 +167,7 @@ func cleanMessages(content []byte) {
 		if len(afterKind) == 0 || size > len(payload) {
 			break
 		}
-		if slices.Contains(shownMessages, kind) || kind == userData && bytes.HasPrefix(payload[:size], []byte(x264)) {
+		if isShown(kind, payload[:size]) {
 			kept = append(kept, rest[:len(rest)-len(payload)+size]...)
 		}
 		rest = payload[size:]

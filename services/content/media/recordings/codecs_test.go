@@ -66,6 +66,16 @@ func TestAFrameKeepsItsPictureAndLosesItsPositionHoweverItsUnitsAreSeparated(t *
 	}
 }
 
+func TestOfRegisteredUserDataAFrameKeepsOnlyWhatChangesThePicture(t *testing.T) {
+	t.Parallel()
+	const hdr, captions, ofVendor = "\xb5\x00\x3c\x00\x01\x04", "\xb5\x00\x31GA94\x03GPS", "\x26\x12\x34GPS"
+	messages := slices.Concat(message(4, captions), message(4, hdr), message(4, ofVendor))
+	got := cleanedFrame(withLength("\x06" + string(messages) + "\x80"))
+	if strings.Contains(got, "GPS") || !strings.Contains(got, hdr) {
+		t.Errorf("it became %q", got)
+	}
+}
+
 func TestAFrameOfMotionJPEGLosesItsEXIFData(t *testing.T) {
 	t.Parallel()
 	const picture = "\xff\xdb\x00\x03q\xff\xdapixels"

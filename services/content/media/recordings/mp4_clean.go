@@ -28,7 +28,7 @@ var neededBoxes = map[string][]string{
 	sampleEntry: strings.Fields(`
 		avcC hvcC lhvC vvcC av1C vpcC dvcC dvvC dvwC esds d263 glbl btrt
 		colr gama chrm mdcv clli SmDm CoLL amve pasp clap fiel st3d sv3d vexu hfov
-		dOps dfLa dac3 dec3 dac4 ddts damr mhaC alac pcmC srat enda wave chan chnl SA3D`),
+		dOps dfLa dac3 dec3 dac4 ddts damr dapa mhaC alac pcmC srat enda wave chan chnl SA3D`),
 	// QuickTime's configuration of a sound, with two kinds of ADPCM, and the box that ends it.
 	"wave": {"frma", "mp4a", "esds", "alac", "enda", "chan", "ms\x00\x02", "ms\x00\x11", "\x00\x00\x00\x00"},
 }
@@ -147,6 +147,10 @@ func (c *mp4Cleaner) writeBox(in, b box) {
 		afterTimes, _ := c.afterTimes(b)
 		c.keepRange(b, b.from, b.from+4)
 		c.keepRange(b, afterTimes, b.from+c.neededBytes(b))
+	case "avcC":
+		c.edit(b.to, cleanAVCConfig)
+	case "hvcC":
+		c.edit(b.to, cleanHEVCConfig)
 	case "dfLa":
 		c.keepRange(b, b.from, b.from+4)
 		c.edit(b.to, cleanFLACBlocks)
@@ -159,20 +163,19 @@ func (c *mp4Cleaner) writeBox(in, b box) {
 	}
 }
 
+// fixedBytes has the results of neededBytes that depend only on the name.
+var fixedBytes = map[string]int64{
+	"mdat": 0, "\x00\x00\x00\x00": 0, "ftyp": 64, "styp": 64, "url ": 4, "alis": 4, "hdlr": 12, "smhd": 8, "vmhd": 12,
+	"btrt": 12, "pasp": 8, "clap": 32, "fiel": 2, "gama": 4, "clli": 4, "mdcv": 24, "amve": 8, "mfhd": 8, "trex": 24,
+}
+
 // neededBytes returns the length of a box's content without names, and without the space after its fields.
 func (c *mp4Cleaner) neededBytes(b box) int64 {
+	if size, isFixed := fixedBytes[b.name]; isFixed {
+		return size
+	}
 	version, entries := c.big(b.from, 1)&1, c.big(b.from+4, 4)
 	switch b.name {
-	case "mdat", "\x00\x00\x00\x00":
-		return 0
-	case "url ", "alis":
-		return 4
-	case "smhd":
-		return 8
-	case "hdlr", "vmhd":
-		return 12
-	case "ftyp", "styp":
-		return 64
 	case "mvhd":
 		return 100 + 12*version
 	case "tkhd":

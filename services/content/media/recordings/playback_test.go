@@ -18,6 +18,7 @@ const (
 	sound     = "-map 1 "
 	subtitles = "-map 2 "
 	dashcam   = "-c:v libx264 -bsf:v h264_metadata=sei_user_data=086f3693-b7b3-4f2c-9653-21492feee5b8+Secret "
+	x265      = "-c:v libx265 -x265-params log-level=none -tag:v hvc1 "
 	fragments = "-frag_duration 300000 -movflags empty_moov"
 )
 
@@ -28,7 +29,7 @@ var recorded = map[string]string{
 	"fragments.mp4": video + sound + subtitles + dashcam + "-c:s mov_text " + fragments,
 	"dash.mp4":      video + sound + dashcam + fragments + "+dash+global_sidx",
 	"implicit.mp4":  video + sound + dashcam + fragments + "+omit_tfhd_offset",
-	"hevc.mov":      video + sound + "-c:v libx265 -x265-params log-level=none -tag:v hvc1 -timecode 01:02:03:04",
+	"hevc.mov":      video + sound + x265 + "-timecode 01:02:03:04",
 	"vp9.mp4":       video + sound + "-c:v libvpx-vp9 -c:a libopus",
 	"mjpeg.mov":     sound + "-map 0 -c:v mjpeg -c:a pcm_s16le",
 	"prores.mov":    sound + "-map 0 -c:v prores -c:a pcm_s24le",
@@ -60,7 +61,26 @@ var edited = map[string]struct {
 	options string
 	edit    func(file []byte) []byte
 }{
-	"joined.mp4": {video + dashcam, joinFirstUnits},
+	"joined.mp4":   {video + dashcam, joinFirstUnits},
+	"high.mp4":     {video + dashcam, appendSecret("avc1 avcC")},
+	"baseline.mp4": {video + dashcam + "-profile:v baseline", appendSecret("avc1 avcC")},
+	"aspect.mp4":   {video + dashcam + "-aspect 2", appendSecret("avc1 pasp")},
+	"appended.mp4": {video + x265, appendSecret("hvc1 hvcC")},
+	"message.mp4":  {video + x265, replaceVersion},
+	"message.webm": {video + x265 + "-f matroska", replaceVersion},
+}
+
+// appendSecret returns the edit that lengthens a box in the description of the first codec.
+func appendSecret(path string) func([]byte) []byte {
+	return func(file []byte) []byte {
+		return withinBox(file, strings.Fields("moov trak mdia minf stbl stsd "+path), []byte(secret))
+	}
+}
+
+// replaceVersion puts a secret into the message that x265 has in its configuration.
+func replaceVersion(file []byte) []byte {
+	copy(file[bytes.Index(file, []byte("x265 (build")):], secret)
+	return file
 }
 
 // joinFirstUnits puts the units of H.264 up to the first picture under one length, with start codes between them.

@@ -102,7 +102,7 @@ func TestAnMP4KeepsNothingInAnyBoxThatPlaybackDoesNotNeed(t *testing.T) {
 	for _, path := range []string{
 		"mdat", "moov", "moov mvhd", "moov trak", "moov trak tkhd", "moov trak edts", "moov trak mdia",
 		"moov trak mdia hdlr", "moov trak mdia minf", "moov trak mdia minf dinf dref", tables, tables + " stco",
-		tables + " stsz", tables + " stsd avc1",
+		tables + " stsz", tables + " stsd avc1", tables + " stsd avc1 avcC",
 	} {
 		t.Run(path, func(t *testing.T) {
 			for _, more := range [][]byte{mp4Box("free", secret), mp4Box("gps ", secret), []byte(secret)} {

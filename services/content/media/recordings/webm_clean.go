@@ -67,6 +67,12 @@ var binaryElements = []uint64{ebmlCodecConfig, ebmlSimpleBlock, ebmlBlock, 0xa5,
 
 const maxValue = 32
 
+// configCleaners has the codecs whose configuration can hold metadata.
+var configCleaners = map[string]func(config []byte){
+	"V_MPEG4/ISO/AVC": cleanAVCConfig, "V_MPEGH/ISO/HEVC": cleanHEVCConfig,
+	"A_VORBIS": cleanVorbisHeaders, "A_FLAC": cleanFLACHeader,
+}
+
 // element is an element of WebM. Its content is the range between two file offsets.
 type element struct {
 	id        uint64
@@ -209,7 +215,7 @@ func (c *webmCleaner) write(e element) {
 		c.addTrack(e)
 		c.writeChildren(e)
 	case ebmlCodecConfig:
-		c.edit(e.to, map[string]func([]byte){"A_VORBIS": cleanVorbisHeaders, "A_FLAC": cleanFLACHeader}[c.codec])
+		c.edit(e.to, configCleaners[c.codec])
 	case ebmlSimpleBlock, ebmlBlock:
 		const hasSeveralFrames = 6
 		t, frames := c.trackOf(e)
