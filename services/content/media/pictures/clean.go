@@ -152,7 +152,7 @@ func pngChunksOf(b []byte) (all []chunk) {
 	return nil
 }
 
-// maxChunks limits the memory for a PNG file with tiny chunks.
+// maxChunks limits the memory for a PNG or WebP file with tiny chunks.
 const maxChunks = 1 << 18
 
 func appendPNGChunk(b []byte, id string, data []byte) []byte {
@@ -346,16 +346,20 @@ type chunk struct {
 	data []byte
 }
 
-// webpChunks returns the complete, non-empty chunks of a WebP file.
+// webpChunks returns the complete, non-empty chunks of a WebP file, or nil if it has too many.
 func webpChunks(b []byte) []chunk { return chunksOf(b[min(12, len(b)):]) }
 
 func chunksOf(b []byte) (all []chunk) {
 	for len(b) > 8 {
 		size := uint64(binary.LittleEndian.Uint32(b[4:]))
-		if size == 0 || size+8 > uint64(len(b)) {
-			break
+		switch {
+		case size+8 > uint64(len(b)):
+			return all
+		case len(all) == maxChunks:
+			return nil
+		case size > 0:
+			all = append(all, chunk{string(b[:4]), b[8 : 8+size]})
 		}
-		all = append(all, chunk{string(b[:4]), b[8 : 8+size]})
 		b = b[min(8+size+size&1, uint64(len(b))):]
 	}
 	return all

@@ -6,7 +6,10 @@ import (
 	"hash/crc32"
 	"os"
 	"slices"
+	"strings"
 	"testing"
+
+	"grapevine/services/content/media/pictures"
 )
 
 const secret = "Secret 48.8N 2.2"
@@ -64,6 +67,23 @@ func TestAPictureKeepsOnlyWhatIsNeededToShowIt(t *testing.T) {
 				t.Errorf("%q became %q", c.file, got)
 			}
 		})
+	}
+}
+
+func TestAWebPKeepsTheFramesAfterAnEmptyChunk(t *testing.T) {
+	t.Parallel()
+	moving := prepare(t, must(os.ReadFile("testdata/moving.webp")), 0).Data
+	file := slices.Insert(bytes.Clone(moving), bytes.LastIndex(moving, []byte("ANMF")), []byte("XMP \x00\x00\x00\x00")...)
+	if got := prepare(t, file, 0).Data; !bytes.Equal(got, moving) {
+		t.Errorf("%d bytes became %d", len(moving), len(got))
+	}
+}
+
+func TestAWebPOfCountlessChunksIsRefused(t *testing.T) {
+	t.Parallel()
+	file := string(must(os.ReadFile("testdata/moving.webp"))) + strings.Repeat("tiny\x02\x00\x00\x00..", 300_000)
+	if _, err := pictures.New(1<<20).Prepare(t.Context(), pictures.WebP, strings.NewReader(file), 0); err == nil {
+		t.Error("it is accepted")
 	}
 }
 
