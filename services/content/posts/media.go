@@ -53,6 +53,36 @@ func (s *Service) media(ctx context.Context, who social.Identity, post string, i
 	return all, nil
 }
 
+// withoutPurged calls publish for a post that has waited. If that misses files because they are purged, it takes
+// them out of n, and tries again. A purge is recorded before it deletes any, so one more attempt is enough.
+func (s *Service) withoutPurged(
+	ctx context.Context, n *social.NewPost, publish func() (social.Post, error),
+) (social.Post, error) {
+	p, refusal := publish()
+	if social.CodeOf(refusal) != social.CodeUploadUnusable {
+		return p, refusal
+	}
+	keys := make([]store.Key, len(n.Media))
+	for i, id := range n.Media {
+		keys[i] = schema.Purged(id)
+	}
+	purges, err := s.rows.GetMany(consistency.Confirming(ctx), keys)
+	if err != nil {
+		return p, fmt.Errorf("look for purged media: %w", err)
+	}
+	var kept []string
+	for i, id := range n.Media {
+		if !purges[i].Exists() {
+			kept = append(kept, id)
+		}
+	}
+	if n.Media = kept; isEmpty(*n) {
+		return p, social.InvalidField("media", "was removed by a moderator, and the post has nothing else to show").
+			WithCode(social.CodeContentNotAllowed)
+	}
+	return publish()
+}
+
 // uploadLife is how long an upload can be attached to a post. It is removed after a day, possibly
 // before a post that attached it at the last moment has reached all owners.
 const uploadLife = 23 * time.Hour

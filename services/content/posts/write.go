@@ -22,9 +22,14 @@ func (s *Service) Create(ctx context.Context, who social.Identity, n social.NewP
 	return s.publish(ctx, who, n, func(ctx context.Context, p social.Post) error { return s.vet(ctx, p, true) })
 }
 
-// Approve is Create for a post that a moderator has approved.
+// CreateScheduled is Create for a post that is due. It takes the files that were purged meanwhile out of n.
+func (s *Service) CreateScheduled(ctx context.Context, who social.Identity, n *social.NewPost) (social.Post, error) {
+	return s.withoutPurged(ctx, n, func() (social.Post, error) { return s.Create(ctx, who, *n) })
+}
+
+// Approve is CreateScheduled for a post that a moderator has approved.
 func (s *Service) Approve(ctx context.Context, who social.Identity, n social.NewPost) (social.Post, error) {
-	return s.publish(ctx, who, n, nil)
+	return s.withoutPurged(ctx, &n, func() (social.Post, error) { return s.publish(ctx, who, n, nil) })
 }
 
 // postCheck applies the moderation rules to a new post. It is nil for an approved one.
@@ -121,11 +126,13 @@ func validate(n social.NewPost) error {
 	if err := cmp.Or(n.Visibility.Validate(), validateTo(n), n.QuotePolicy.Validate(), n.ReplyPolicy.Validate(), validateTexts(n.Text, n.ContentWarning)); err != nil {
 		return err
 	}
-	if n.Text == "" && len(n.Media) == 0 && n.Quote == "" {
+	if isEmpty(n) {
 		return blank("text")
 	}
 	return nil
 }
+
+func isEmpty(n social.NewPost) bool { return n.Text == "" && len(n.Media) == 0 && n.Quote == "" }
 
 // compose builds the post, without what dated and attach add. It checks the posts that n refers to, and resolves its visibility,
 // recipients and mentions, which it also sets in n.

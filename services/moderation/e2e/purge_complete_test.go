@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -117,6 +118,44 @@ func TestNothingShowsAPurgedFileOrItsBlurHash(t *testing.T) {
 		w.Equal("1 0 <nil>", len(media(both)), len(media(alone)), media(song)[0].Thumbnail, media(song)[0].PreviewURL)
 		w.Equal("[] <nil>", testenv.Must(w.Operator().InspectUser(ctx, "@bob")).Avatar, testenv.Must(bob.Emoji(ctx)).Items,
 			testenv.Must(bob.Community(ctx)).Picture)
+	})
+}
+
+func TestAScheduledOrHeldPostIsPublishedWithoutAPurgedFile(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx, bob := w.T.Context(), w.As("bob", 0)
+		w.Succeeds(w.As("mia", 0).AddFilter(ctx, social.NewFilter{Phrase: "grapes", Action: "hold"}))
+		w.Settle()
+		withCopy := func(text string, others ...string) client.NewPost {
+			return client.NewPost{Text: text, Media: append(others, uploadNoise(w, "bob", 1).ID)}
+		}
+		const wait = 5 * time.Minute
+		schedule := func(n client.NewPost) string { return testenv.Must(bob.SchedulePost(ctx, n, time.Now().Add(wait))).ID }
+		both := withCopy("later", uploadNoise(w, "bob", 2).ID)
+		schedule(both)
+		schedule(withCopy("later grapes"))
+		empty := schedule(withCopy(""))
+		w.Equal("true", errors.Is(simcluster.ErrorOf(bob.Post(ctx, withCopy("held grapes"))), client.ErrHeld))
+
+		post, _ := postPicture(w, "ada", noise(1, 16))
+		purgeWithCopies(w, post)
+		var export strings.Builder
+		w.Succeeds(bob.Export(ctx, client.Me, "", &export))
+		w.Equal("true false", strings.Contains(export.String(), both.Media[0]),
+			strings.Contains(export.String(), both.Media[1]))
+		time.Sleep(wait)
+		for _, held := range waitingReports(w, 0) {
+			w.Moderate(0, social.NewAction{Action: social.ActApprove, Report: held.ID})
+		}
+		w.Settle()
+
+		files := map[string]int{}
+		for _, p := range testenv.Must(bob.UserPosts(ctx, client.Me, social.PageRequest{})).Items {
+			files[p.Text] = len(p.Media)
+		}
+		w.Equal("map[held grapes:0 later:1 later grapes:0]", files)
+		failed := testenv.Must(bob.GetJob(ctx, empty))
+		w.Equal("dead true", failed.State, strings.Contains(failed.Error, "removed by a moderator"))
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 var choices = map[string]int{
 	"consistency.Brief":           9,
 	"consistency.Confirm":         23,
-	"consistency.Confirming":      8,
+	"consistency.Confirming":      9,
 	"consistency.Everyone":        41,
 	"consistency.FromAll":         4,
 	"consistency.GetConfirmed":    16,

@@ -66,15 +66,18 @@ func (s *Service) exportJob(ctx context.Context, out *writer, who social.Identit
 	if err != nil {
 		return fmt.Errorf("read scheduled post %s: %w", job.ID, err)
 	}
+	var exported []string // a purged file is gone
 	for i, id := range n.Media {
 		m, exists, err := schema.DecodeMedium(id, rows[2+i])
 		if exists {
+			exported = append(exported, id)
 			err = s.exportFile(ctx, out, m.Media)
 		}
 		if err != nil {
 			return err
 		}
 	}
+	n.Media = exported
 	l := scheduledLine{Type: typeScheduled, ID: job.ID, NewPost: n, Mentioned: n.Names}
 	check := issuers.Service{Rows: s.Rows, Secrets: s.Secrets}
 	ended, err := check.Ended(ctx, social.AccessScheduledPost, rows[1], store.Entry{Key: keys[0], Row: rows[0]})

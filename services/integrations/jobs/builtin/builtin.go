@@ -116,7 +116,7 @@ func (s *Service) Publish(ctx context.Context, who social.Identity, job social.L
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.Posts.Create(ctx, who, d)
+	p, err := s.Posts.CreateScheduled(ctx, who, &d)
 	if errors.Is(err, social.ErrReview) {
 		held, err := s.Hold(ctx, who, d)
 		return map[string]string{"held": held.ID}, err
