@@ -49,7 +49,7 @@ type backupSettings struct {
 func (n *Node) startBackups(gatherer *operator.Gatherer) (*backups.Worker, error) {
 	scheduled := backups.New(backups.Config{
 		Spool: n.cfg.Data, Take: gatherer.BackUp, Cluster: gatherer.Cluster, State: gatherer.State,
-		Secrets: n.secrets, Version: n.version,
+		Secrets: n.secrets,
 		// A node with a full disk does not catch up, and reads from the other owners.
 		Able:      func() bool { return n.store.Active() || n.deps.Engine.Stats().ReadOnly },
 		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now, Log: n.log, Metrics: n.metrics,

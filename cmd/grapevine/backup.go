@@ -23,6 +23,7 @@ type backupVerbs struct {
 	Make   backupVerb     `cmd:"" default:"withargs" help:"Write a backup. This is the default, so you can omit make."`
 	List   backupListVerb `cmd:"" help:"List the backups in a directory or bucket, with their state."`
 	Verify verifyVerb     `cmd:"" help:"Check that a backup is complete and undamaged."`
+	Key    backupKeyVerb  `cmd:"" help:"Print the age private keys that open the cluster's backups."`
 }
 
 // Help implements kong.HelpProvider.
@@ -68,12 +69,8 @@ func (v *backupVerb) Run(c *console) error {
 	options := client.BackupOptions{
 		ThisNode: v.ThisNode, WithoutFiles: v.WithoutFiles, Recipients: v.Recipients, Unencrypted: v.Unencrypted,
 	}
-	if options.Key, err = v.key(c, api); err != nil {
-		return err
-	}
-	if options.Key != nil {
-		warnOfHeldUpgrade(c, api)
-	}
+	local, _ := v.localSecrets(c) // only a node of the previous release needs them
+	api = api.With(client.WithSecrets(local...))
 	var summary archive.Summary
 	take := func(w io.Writer) (err error) {
 		summary, err = api.BackUp(c.ctx, w, options, c.progress("partitions"))
@@ -98,7 +95,8 @@ func (v *backupVerb) Run(c *console) error {
 	if err := kept.Write(c.ctx, name, take); err != nil {
 		return c.withBackupAdvice(err)
 	}
-	if err = c.summarize(v.File, summary); options.Key != nil && !c.json {
+	isBySecret := !v.Unencrypted && len(v.Recipients) == 0
+	if err = c.summarize(v.File, summary); isBySecret && !c.json {
 		fmt.Fprintln(c.out, keepTheSecret)
 	}
 	return err
@@ -121,6 +119,9 @@ func (c *console) withBackupAdvice(err error) error {
 	if h := (*hinted)(nil); errors.As(err, &h) {
 		return h
 	}
+	if errors.Is(err, client.ErrNoBackupKey) {
+		return &hinted{err, noSecret}
+	}
 	if errors.Is(err, archive.ErrSent) {
 		return &hinted{err, "run it again; with TMPDIR set to a directory with free space, another node can take over such a partition"}
 	}
@@ -136,17 +137,9 @@ func (c *console) withBackupAdvice(err error) error {
 }
 
 type verifyVerb struct {
-	operator `embed:""`
-	identity `embed:""`
-	File     string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
-}
-
-// useDataDir implements dataDirVerb. Without a token, the directory only provides secrets.
-func (v verifyVerb) useDataDir(c *console, exactly bool) error {
-	if v.Token == "" {
-		return nil
-	}
-	return v.operator.useDataDir(c, exactly)
+	secretSource `embed:""`
+	identity     `embed:""`
+	File         string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
 }
 
 // Help implements kong.HelpProvider.
@@ -158,21 +151,12 @@ With the secret or the key that opens the backup, it needs no running cluster.
   grapevine backup verify for-age.gvb --identity backup-key.txt`
 }
 
-// open asks the node for its keys only if a token is given instead of a secret or a key.
-func (v *verifyVerb) open(c *console) (*archive.Stored, error) {
-	var api *client.Client
-	if v.Token != "" && v.SecretFile == "" && v.Identity == "" {
-		api = c.client.With(client.WithToken(v.Token))
-	}
-	keys, err := v.keys(c, v.operator, api)
-	if err != nil {
-		return nil, err
-	}
-	return openBackup(c, v.File, keys)
-}
-
 func (v *verifyVerb) Run(c *console) error {
-	f, err := v.open(c)
+	keys, err := v.keys(c, v.flags())
+	if err != nil {
+		return err
+	}
+	f, err := openBackup(c, v.File, keys)
 	if err != nil {
 		return err
 	}
@@ -194,7 +178,7 @@ func withInvalidBackupAdvice(file string, err error) error {
 	switch {
 	case errors.As(err, new(*archive.SecretError)):
 		return &hinted{fmt.Errorf("%s: %w", file, err), "add --identity FILE, with the secret that the cluster had when " +
-			"the backup was made. After a rotation, that is secret.old-ID beside a node's secret"}
+			"the backup was made. No token opens it. After a rotation, it is secret.old-ID beside a node's secret"}
 	case errors.Is(err, archive.ErrEncrypted):
 		return &hinted{fmt.Errorf("%s: %w", file, err), "add --identity FILE, with the age private key of one of its recipients"}
 	case errors.Is(err, archive.ErrIdentity):
@@ -370,7 +354,7 @@ func (v *restoreVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	keys, err := v.keys(c, v.operator, api)
+	keys, err := v.keys(c, v.operator)
 	if err != nil {
 		return err
 	}

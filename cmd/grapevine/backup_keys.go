@@ -2,16 +2,16 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/node/ops/backups"
 	"grapevine/store/archive"
 )
 
@@ -20,25 +20,24 @@ type identity struct {
 	Identity string `placeholder:"FILE" help:"The key of a backup that this cluster's secret does not open: another cluster secret, or an age private key."`
 }
 
-// keys returns what may open a backup: --identity, the secrets on this machine and, unless api is nil, the cluster's.
-func (i identity) keys(c *console, o operator, api *client.Client) (archive.Identities, error) {
+// keys returns what may open a backup: --identity, and the secrets on this machine.
+func (i identity) keys(c *console, o operator) (archive.Identities, error) {
 	all, err := readIdentities(i.Identity)
 	if err != nil {
 		return all, err
 	}
 	local, err := o.localSecrets(c)
-	if all = all.With(backups.KeysOf(local)...); err != nil || api == nil {
-		return all, err
-	}
-	keys, err := api.BackupKeys(c.ctx)
-	if client.StatusOf(err) == http.StatusNotFound { // it runs the previous release
-		return all, nil
-	}
-	for _, key := range keys {
-		all = all.With(archive.SecretKey(key))
-	}
-	return all, c.withAdvice(err)
+	return all.With(archive.KeysOf(local)...), err
 }
+
+// secretSource has the flags of verbs that use the cluster's secrets, and ask no node.
+type secretSource struct {
+	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret."`
+	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine, whose secrets are used."`
+}
+
+// flags returns them as the operator's flags.
+func (s secretSource) flags() operator { return operator{SecretFile: s.SecretFile, Data: s.Data} }
 
 // localSecrets returns the secret that the flags or the context name, and then the earlier ones that this machine has.
 // It fails only if --secret-file cannot be read.
@@ -65,7 +64,8 @@ func (o operator) localSecrets(c *console) ([]config.Secret, error) {
 		if !strings.HasPrefix(f.Name(), config.EarlierSecretPath(filepath.Base(file), "")) {
 			continue
 		}
-		if old, err := findSecret(filepath.Join(filepath.Dir(file), f.Name()), ""); err == nil {
+		old, err := findSecret(filepath.Join(filepath.Dir(file), f.Name()), "")
+		if err == nil && !slices.Contains(all, old) {
 			all = append(all, old)
 		}
 	}
@@ -77,7 +77,7 @@ func readIdentities(file string) (none archive.Identities, _ error) {
 		return none, nil
 	}
 	if secret, err := findSecret(file, ""); err == nil {
-		return none.With(backups.KeyOf(secret)), nil
+		return none.With(archive.KeyOf(secret)), nil
 	}
 	const do = "give --identity a file with a cluster secret, which is 64 hex digits, " +
 		"or one that age-keygen wrote, which has a line that starts with AGE-SECRET-KEY-"
@@ -93,31 +93,32 @@ func readIdentities(file string) (none archive.Identities, _ error) {
 	return identities, nil
 }
 
-// key returns the key of the cluster's secret, or nil if the backup is not to be encrypted with that.
-func (v *backupVerb) key(c *console, api *client.Client) (*client.BackupKey, error) {
-	if v.Unencrypted || len(v.Recipients) > 0 {
-		return nil, nil
-	}
-	keys, err := api.BackupKeys(c.ctx)
-	if len(keys) > 0 {
-		return &keys[0], nil
-	}
-	if client.StatusOf(err) != http.StatusNotFound {
-		return nil, c.withAdvice(err)
-	}
-	local, _ := v.localSecrets(c) // the node runs the previous release
-	if len(local) == 0 || v.Token != "" && v.Token != local[0].OperatorToken() {
-		return nil, &hinted{fmt.Errorf("the node gives no key for the backup: %w", err), noSecret}
-	}
-	return new(client.BackupKey(backups.KeyOf(local[0]))), nil
+type backupKeyVerb struct {
+	secretSource `embed:""`
 }
 
-// warnOfHeldUpgrade says that the previous release cannot restore a backup, while the cluster may go back to that.
-func warnOfHeldUpgrade(c *console, api *client.Client) {
-	if h, err := api.Health(c.ctx); err == nil && (h.Upgrade == nil || !h.Upgrade.Finalized) {
-		fmt.Fprintln(c.err, "Warning: the previous release cannot open this backup. For one to go back with, "+
-			"add --recipients.")
+// Help implements kong.HelpProvider.
+func (backupKeyVerb) Help() string {
+	return `The keys open the backups of the cluster's secrets, and do nothing else. Give them to --identity of the
+previous release, or to age. Whoever has them and a backup can read direct messages.
+
+  grapevine backup key --data /var/lib/grapevine > backup-key.txt`
+}
+
+func (v *backupKeyVerb) Run(c *console) error {
+	local, err := v.flags().localSecrets(c)
+	if err != nil {
+		return err
 	}
+	if len(local) == 0 {
+		return &hinted{errors.New("found no cluster secret that this user can read"), noSecret}
+	}
+	bySecret, lines := map[string]string{}, []string{}
+	for _, secret := range local {
+		key := archive.KeyOf(secret).Private()
+		bySecret[secret.ID()], lines = key, append(lines, "# cluster secret "+secret.ID(), key)
+	}
+	return c.say(bySecret, strings.Join(lines, "\n"))
 }
 
 // keepTheSecret is said when backups are set up or made.
@@ -128,7 +129,6 @@ func warnOfEarlierBackups(c *console, now client.Secret, next config.Secret) {
 	if now.ID == next.ID() {
 		return
 	}
-	fmt.Fprintf(c.err, "Warning: the new secret does not open the backups that were made until now. The cluster still "+
-		"opens them, but if it is lost, only the old secret (%s) does. Keep your copy of that until they are gone.\n",
-		now.ID)
+	fmt.Fprintf(c.err, "Warning: the new secret does not open the backups that were made until now. They need the "+
+		"old secret (%s), or a node's data directory. Keep your copy of that secret until they are gone.\n", now.ID)
 }

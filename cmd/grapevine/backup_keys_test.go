@@ -54,19 +54,19 @@ func TestScheduledBackupsAndTheirFilesAreEncryptedUnlessAFlagSaysOtherwise(t *te
 	})
 }
 
-func TestARotationWarnsOfEarlierBackupsFirstAndTheClusterStillOpensThem(t *testing.T) {
+func TestARotationWarnsOfEarlierBackupsFirstAndTheOldSecretStillOpensThem(t *testing.T) {
 	t.Parallel()
 	onSite(t, simcluster.Layout{Nodes: 1}, func(s *simulatedSite) {
 		dir, _, _ := s.backUpPicture()
 		before, oldID := newestBackup(s, dir), config.Secret{1}.ID()
 		s.says("secret rotate", `(?s)does not open the backups that were made until now.*`+oldID+`.*About to give`)
 		s.says("backup verify "+before, "complete backup") // with the secret that is kept beside the new one
+		s.says("restore --account ada "+before, "Nothing of @ada")
 
 		s.Succeeds(os.Remove(config.EarlierSecretPath(filepath.Join(s.dir, "secret"), oldID)))
 		if out, ok := s.try("backup verify " + before); ok || !strings.Contains(out, "secret with the ID "+oldID) {
 			s.T.Errorf("with only the new secret: %s", out)
 		}
-		s.says("restore --account ada "+before, "Nothing of @ada")
 
 		// A backup follows that needs only the new secret, for its files too.
 		time.Sleep(2 * time.Minute)

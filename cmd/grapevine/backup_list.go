@@ -87,7 +87,7 @@ func (v *backupListVerb) fetch(c *console) (list client.BackupList, _ error) {
 		}
 		return list, c.withAdvice(err)
 	}
-	keys, err := v.keys(c, v.operator, nil)
+	keys, err := v.keys(c, v.operator)
 	if err != nil {
 		return list, err
 	}

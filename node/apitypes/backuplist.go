@@ -25,10 +25,10 @@ type StoredBackup struct {
 	Detail    string    `json:"detail,omitempty" doc:"Why it is not verified, or what it lacks."`
 }
 
-// BackupKey encrypts and opens the backups of one cluster secret. It does not reveal that secret.
+// BackupKey encrypts a backup so that the cluster's secret opens it. The key itself opens none.
 type BackupKey struct {
-	Secret string `json:"secret" doc:"The ID of the secret."`
-	Key    []byte `json:"key" doc:"32 bytes."`
+	Secret    string `json:"secret" doc:"The ID of the secret."`
+	Recipient string `json:"recipient" doc:"The age public key that is derived from it."`
 }
 
 // BackupList has the backups in one place, the oldest first.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"grapevine/node/apitypes"
-	"grapevine/services/social"
 	"grapevine/services/transfer/restore/plan"
 	"grapevine/store"
 	"grapevine/store/archive"
@@ -16,7 +15,6 @@ import (
 
 type (
 	BackupList   = apitypes.BackupList
-	BackupKey    = apitypes.BackupKey
 	StoredBackup = apitypes.StoredBackup
 	LostFiles    = apitypes.LostFiles
 	LostFile     = apitypes.LostFile
@@ -25,24 +23,6 @@ type (
 // Backups lists the backups in the node's --backup-to. It needs the operator token.
 func (c *Client) Backups(ctx context.Context) (out BackupList, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/backups", nil, &out)
-}
-
-// BackupKeys returns the keys with which the cluster's secrets encrypt backups, the current one first. It needs the
-// operator token.
-func (c *Client) BackupKeys(ctx context.Context) ([]BackupKey, error) {
-	page, err := list[BackupKey](ctx, c, "/v1/cluster/backup-keys", social.PageRequest{})
-	return page.Items, err
-}
-
-// decrypted opens an archive that one of the cluster's secrets has encrypted. It returns a plain one as it is.
-func (c *Client) decrypted(ctx context.Context, file io.ReadSeeker) (io.ReadSeeker, error) {
-	return archive.Decrypted(ctx, file, func() (all archive.Identities, _ error) {
-		keys, err := c.BackupKeys(ctx)
-		for _, key := range keys {
-			all = all.With(archive.SecretKey(key))
-		}
-		return all, err
-	})
 }
 
 // LostFiles lists the files with blocks that no node has. It needs the operator token.

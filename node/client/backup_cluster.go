@@ -24,24 +24,8 @@ type BackupOptions struct {
 	ThisNode     bool // it has only the copies on the client's node, as they are
 	WithoutFiles bool // after a restore, the files' metadata exists but they cannot be read
 
-	Recipients  []string   // age public keys to which it is encrypted instead
-	Unencrypted bool       // without Recipients, anybody can read it
-	Key         *BackupKey // the key of the secret; nil has the node asked for it
-}
-
-// recipientsOf returns those to which a backup is encrypted.
-func (c *Client) recipientsOf(ctx context.Context, o BackupOptions) (none archive.Recipients, _ error) {
-	switch {
-	case o.Unencrypted || len(o.Recipients) > 0:
-		return archive.ParseRecipients(o.Recipients)
-	case o.Key != nil:
-		return archive.SecretKey(*o.Key).Recipients(), nil
-	}
-	keys, err := c.BackupKeys(ctx)
-	if len(keys) == 0 {
-		return none, cmp.Or(err, errors.New("client: the node has no key for backups"))
-	}
-	return archive.SecretKey(keys[0]).Recipients(), nil
+	Recipients  []string // age public keys to which it is encrypted instead
+	Unencrypted bool     // without Recipients, anybody can read it
 }
 
 // BackUp writes an archive of the whole cluster. It reads each partition from a caught-up owner,
@@ -49,11 +33,11 @@ func (c *Client) recipientsOf(ctx context.Context, o BackupOptions) (none archiv
 func (c *Client) BackUp(
 	ctx context.Context, w io.Writer, o BackupOptions, progress Progress,
 ) (summary archive.Summary, err error) {
-	to, err := c.recipientsOf(ctx, o)
+	header, sources, wanted, err := c.planBackup(ctx, o.ThisNode, !o.WithoutFiles)
 	if err != nil {
 		return summary, err
 	}
-	header, sources, wanted, err := c.planBackup(ctx, o.ThisNode, !o.WithoutFiles)
+	to, err := c.recipientsOf(ctx, o)
 	if err != nil {
 		return summary, err
 	}
@@ -154,7 +138,7 @@ const (
 // skipped, so an interrupted restore can be resumed. Without resume, a cluster that has users
 // refuses with 409. RestoreAll needs the operator token.
 //
-// Like the other methods that read an archive, it decrypts one of a secret that the cluster has or had.
+// Like the other methods that read an archive, it needs WithSecrets for one that a cluster secret opens.
 func (c *Client) RestoreAll(ctx context.Context, file io.ReadSeeker, resume bool, progress Progress) (archive.Summary, error) {
 	return c.RestoreAndCount(ctx, file, resume, progress, new(Unreadable))
 }

@@ -31,6 +31,7 @@ type Client struct {
 	admin       string          // see WithAdmin
 	admins      *admins         // shared like the connections
 	waitNotice  func(why error) // see WithWaitNotice; may be nil
+	secrets     []ClusterSecret // see WithSecrets
 }
 
 // session is shared by the clients that With derives from one another.

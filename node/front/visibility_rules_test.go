@@ -184,8 +184,8 @@ var rules = map[string]rule{
 	"start-empty":          {},
 	"send-test-email":      {},
 	"get-cluster-settings": {}, "change-cluster-settings": {}, "create-join-token": {}, "list-backups": {}, "list-lost-files": {},
-	"list-backup-keys": {},
-	"revoke-node":      {}, "get-secret": {}, "rotate-secret": {}, "finalize-upgrade": {}, "take-over": {body: "x"},
+	"get-backup-key": {},
+	"revoke-node":    {}, "get-secret": {}, "rotate-secret": {}, "finalize-upgrade": {}, "take-over": {body: "x"},
 }
 
 // request is a path with its query, and a body.

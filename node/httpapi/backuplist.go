@@ -7,12 +7,11 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/apitypes"
-	"grapevine/services/social"
 )
 
-// BackupList lists the backups in the node's --backup-to, and the keys that open backups.
+// BackupList lists the backups in the node's --backup-to, and has the key that encrypts new ones.
 type BackupList interface {
-	Keys() []apitypes.BackupKey
+	Key() apitypes.BackupKey
 	List(context.Context) (apitypes.BackupList, error)
 }
 
@@ -24,6 +23,8 @@ type LostFiles interface {
 const backupListPath = "/v1/cluster/backups"
 
 type backupListReply struct{ Body apitypes.BackupList }
+
+type backupKeyReply struct{ Body apitypes.BackupKey }
 
 type lostFilesReply struct{ Body apitypes.LostFiles }
 
@@ -39,11 +40,11 @@ func (a *api) backupListRoutes() {
 		return &backupListReply{list}, err
 	})
 	register(a, operator, huma.Operation{
-		OperationID: "list-backup-keys", Method: http.MethodGet, Path: "/v1/cluster/backup-keys", Tags: tags,
-		Summary:     "List the keys with which backups are encrypted",
-		Description: "There is one for each secret that the cluster has had. The first is for new backups.",
-	}, func(context.Context, *struct{}) (*pageReply[apitypes.BackupKey], error) {
-		return page(social.Page[apitypes.BackupKey]{Items: a.BackupList.Keys()}, nil)
+		OperationID: "get-backup-key", Method: http.MethodGet, Path: "/v1/cluster/backup-key", Tags: tags,
+		Summary:     "Show the public key to which a new backup is encrypted",
+		Description: "Only the cluster secret opens such a backup.",
+	}, func(context.Context, *struct{}) (*backupKeyReply, error) {
+		return &backupKeyReply{a.BackupList.Key()}, nil
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "list-lost-files", Method: http.MethodGet, Path: "/v1/cluster/lost-files", Tags: tags,

@@ -499,9 +499,9 @@ func TestTheClientPassesArgumentsAndResultsOn(t *testing.T) {
 			s, err := c.With(client.WithToken(opToken)).Secret(ctx)
 			return got(err, s.ID == "0123abcd")
 		},
-		"BackupKeys": func() error {
-			keys, err := c.With(client.WithToken(opToken)).BackupKeys(ctx)
-			return got(err, len(keys) == 1 && len(keys[0].Key) == 32)
+		"BackupKey": func() error {
+			key, err := c.With(client.WithToken(opToken)).BackupKey(ctx)
+			return got(err, key.Recipient == "age1")
 		},
 		"Backups": func() error {
 			_, err := c.With(client.WithToken(opToken)).Backups(ctx)

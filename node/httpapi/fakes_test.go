@@ -536,8 +536,8 @@ func (fakeSetup) Issue(client.NewJoinToken) (client.JoinToken, error) {
 	return client.JoinToken{Addresses: []string{}}, nil
 }
 
-func (fakeSetup) Keys() []client.BackupKey {
-	return []client.BackupKey{{Secret: "0a0b0c0d", Key: make([]byte, 32)}}
+func (fakeSetup) Key() client.BackupKey {
+	return client.BackupKey{Secret: "0a0b0c0d", Recipient: "age1"}
 }
 
 func (fakeSetup) List(context.Context) (client.BackupList, error) {

@@ -57,6 +57,7 @@ func TestBackupRestoresFilesIntoClusterOfAnotherSize(t *testing.T) {
 	}
 	simcluster.Simulate(t, 2, simcluster.LAN, func(s *simcluster.Simulation) {
 		operator := client.New("http://node", client.WithToken(config.Secret{1}.OperatorToken()),
+			client.WithSecrets(config.Secret{1}),
 			client.WithHTTPClient(&http.Client{Transport: handlerTransport{s.Nodes[0].Handler()}}))
 		if _, err := operator.RestoreAll(s.T.Context(), f, false, nil); err != nil {
 			t.Fatal(err)

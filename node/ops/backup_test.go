@@ -25,7 +25,7 @@ func operatorAt(t *testing.T, s realnode.Cluster, i int) *client.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return client.New("http://"+s.Nodes[i].HTTP, client.WithToken(secret.OperatorToken()))
+	return client.New("http://"+s.Nodes[i].HTTP, client.WithToken(secret.OperatorToken()), client.WithSecrets(secret))
 }
 
 // socialState is the state of a cluster as its users see it.

@@ -207,21 +207,14 @@ func TestABackupThatUsesNewFeaturesIsRestoredOnlyAfterFinalizing(t *testing.T) {
 	})
 }
 
-func TestScheduledBackupsAreEncryptedOnceThePreviousReleaseCannotReturn(t *testing.T) {
+func TestScheduledBackupsAreEncryptedWhileAnUpgradeIsHeld(t *testing.T) {
 	run(t, holding, func(c *cluster) {
 		ctx := c.T.Context()
 		target := client.ClusterSettingsPatch{Values: map[string]string{"backup-to": c.T.TempDir()}}
 		must(c.Operator().ChangeClusterSettings(ctx, target))
-		encrypted := func() (all []bool) {
-			time.Sleep(3 * time.Minute)
-			for _, b := range must(c.Operator().Backups(ctx)).Items {
-				all = append(all, b.Encrypted)
-			}
-			return all
-		}
-		c.Equal("[false]", encrypted())
-		must(c.Operator().FinalizeUpgrade(ctx))
-		c.Equal("[false true]", encrypted())
+		time.Sleep(3 * time.Minute)
+		made := must(c.Operator().Backups(ctx)).Items
+		c.Equal("1 true", len(made), made[0].Encrypted)
 	})
 }
 

@@ -97,7 +97,7 @@ func TestBackupRestoresEmoji(t *testing.T) {
 	defer backup.Close()
 	simcluster.Simulate(t, 1, simcluster.LAN, func(s *simcluster.Simulation) {
 		ctx, c := s.T.Context(), operatorOf(s)
-		testenv.Must(c.RestoreAll(ctx, backup, false, nil))
+		testenv.Must(c.With(client.WithSecrets(config.Secret{1})).RestoreAll(ctx, backup, false, nil))
 		if got := testenv.Must(c.Emoji(ctx)).Items; len(got) != 1 || got[0] != want {
 			t.Fatalf("the emoji are %+v, want %+v", got, want)
 		}

@@ -53,9 +53,8 @@ func Open(ctx context.Context, from Opener, name string, identities Identities) 
 	return s, nil
 }
 
-// Decrypted returns a Stored for a file that is encrypted, and otherwise the file itself. It asks for the identities
-// only in the first case.
-func Decrypted(ctx context.Context, file io.ReadSeeker, identities func() (Identities, error)) (io.ReadSeeker, error) {
+// Decrypted returns a Stored for a file that is encrypted, and otherwise the file itself.
+func Decrypted(ctx context.Context, file io.ReadSeeker, identities Identities) (io.ReadSeeker, error) {
 	if _, isOpen := file.(*Stored); isOpen {
 		return file, nil
 	}
@@ -66,11 +65,7 @@ func Decrypted(ctx context.Context, file io.ReadSeeker, identities func() (Ident
 	if _, err := Open(ctx, from, "", Identities{}); !errors.Is(err, ErrEncrypted) {
 		return file, err
 	}
-	keys, err := identities()
-	if err != nil {
-		return nil, err
-	}
-	return Open(ctx, from, "", keys)
+	return Open(ctx, from, "", identities)
 }
 
 // rewinding opens one file again and again, under the empty name.

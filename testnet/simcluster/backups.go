@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"grapevine/node/config"
-	"grapevine/node/ops/backups"
 	"grapevine/store/archive"
 	"grapevine/store/backupstore"
 )
@@ -18,7 +17,7 @@ const BackupEvery = 10 * time.Minute
 
 // BackupKeys returns what opens the backups of a simulated cluster.
 func BackupKeys() archive.Identities {
-	return archive.Identities{}.With(backups.KeyOf(config.Secret{1}))
+	return archive.Identities{}.With(archive.KeyOf(config.Secret{1}))
 }
 
 // BackupDir is a directory for the backups of simulated nodes.

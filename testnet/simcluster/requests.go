@@ -60,7 +60,8 @@ func (c *Cluster) LogIn(i int, name, password string) (*Account, int) {
 
 // As returns a user's client for a node. It has no session, so it knows of no earlier writes.
 func (c *Cluster) As(name string, node int) *client.Client {
-	return client.New("http://node", client.WithToken(c.Tokens[name]), client.WithHTTPClient(&http.Client{Transport: c.Nodes[node]}))
+	return client.New("http://node", client.WithToken(c.Tokens[name]), client.WithSecrets(config.Secret{1}),
+		client.WithHTTPClient(&http.Client{Transport: c.Nodes[node]}))
 }
 
 // OpenSession logs in on a node, as a visitor.

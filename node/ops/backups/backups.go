@@ -14,7 +14,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
-	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/tasks"
 	"grapevine/store"
@@ -33,7 +32,6 @@ type Config struct {
 	Recipients  archive.Recipients
 	Secrets     *secrets.Keyring
 	Unencrypted bool
-	Version     schema.ClusterVersion
 	// Spool is the directory for the temporary file of archive.Stream.
 	Spool string
 

@@ -4,30 +4,13 @@ import (
 	"context"
 
 	"grapevine/node/apitypes"
-	"grapevine/services/platform/schema"
-	"grapevine/services/platform/secrets"
 	"grapevine/store/archive"
 )
 
-// KeyOf returns the key of the backups that a cluster secret opens.
-func KeyOf(secret secrets.Secret) archive.SecretKey {
-	return archive.SecretKey{Secret: secret.ID(), Key: secret.Key("backups")}
-}
-
-// KeysOf returns the keys of several secrets, in their order.
-func KeysOf(all []secrets.Secret) (keys []archive.SecretKey) {
-	for _, secret := range all {
-		keys = append(keys, KeyOf(secret))
-	}
-	return keys
-}
-
-// Keys returns the keys of the cluster's secrets, the current one first.
-func (w *Worker) Keys() (keys []apitypes.BackupKey) {
-	for _, key := range w.config().keys() {
-		keys = append(keys, apitypes.BackupKey(key))
-	}
-	return keys
+// Key returns the public key of the cluster's current secret.
+func (w *Worker) Key() apitypes.BackupKey {
+	secret := w.config().Secrets.Load().Current()
+	return apitypes.BackupKey{Secret: secret.ID(), Recipient: archive.KeyOf(secret).Public()}
 }
 
 // config returns the configuration to those who do not run the task.
@@ -37,21 +20,20 @@ func (w *Worker) config() Config {
 	return w.cfg
 }
 
-func (c Config) keys() []archive.SecretKey {
+// identities returns the keys of all secrets that the cluster has had.
+func (c Config) identities() (all archive.Identities) {
 	if c.Secrets == nil {
-		return nil
+		return all
 	}
-	return KeysOf(c.Secrets.Load().All())
+	return all.With(archive.KeysOf(c.Secrets.Load().All())...)
 }
-
-func (c Config) identities() archive.Identities { return archive.Identities{}.With(c.keys()...) }
 
 // recipients returns those of the next backup.
 func (c Config) recipients() archive.Recipients {
-	if c.Recipients.Any() || c.Unencrypted || c.Secrets == nil || !c.Version.Enables(schema.EncryptedBackups) {
+	if c.Recipients.Any() || c.Unencrypted || c.Secrets == nil {
 		return c.Recipients
 	}
-	return KeyOf(c.Secrets.Load().Current()).Recipients()
+	return archive.KeyOf(c.Secrets.Load().Current()).Recipients()
 }
 
 // isOutdated reports whether backups are now encrypted with a secret that does not open this one. Another is then due,

@@ -46,10 +46,6 @@ var Issuers = feature(Feature{
 	Name: "keeping application keys through a rotation of the secret", Version: 7, Before: written,
 })
 
-// EncryptedBackups is the encryption of scheduled backups with the cluster secret. The previous release could not
-// restore them.
-var EncryptedBackups = feature(Feature{Name: "scheduled backups that the cluster secret encrypts", Version: 7})
-
 // settingFeatures has the community settings that the previous release does not know, by name.
 var settingFeatures = map[string]Feature{}
 

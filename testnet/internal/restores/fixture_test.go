@@ -112,7 +112,7 @@ func (w *world) at(node int, token string) *client.Client {
 }
 
 func (w *world) operator(node int) *client.Client {
-	return w.at(node, config.Secret{1}.OperatorToken())
+	return w.at(node, config.Secret{1}.OperatorToken()).With(client.WithSecrets(config.Secret{1}))
 }
 
 // member is a client of an account. Members take turns at the nodes.

@@ -101,7 +101,9 @@ func (c *cluster) as(token string) *client.Client {
 	return client.New("https://town.example", client.WithHTTPClient(&http.Client{Transport: c}), client.WithToken(token))
 }
 
-func (c *cluster) operator() *client.Client { return c.as(c.secret.OperatorToken()) }
+func (c *cluster) operator() *client.Client {
+	return c.as(c.secret.OperatorToken()).With(client.WithSecrets(c.secret))
+}
 
 func (c *cluster) send(method, path, token, form string) (int, string) {
 	r := must(http.NewRequestWithContext(c.Context(), method, "https://town.example"+path, strings.NewReader(form)))
@@ -326,6 +328,17 @@ func TestAClusterWithoutTheSecretOfABackupCannotRestoreIt(t *testing.T) {
 		c.rotate()
 		_, err := thief.operator().RestoreAll(t.Context(), bytes.NewReader(c.backUp()), false, nil)
 		if !strings.Contains(fmt.Sprint(err), "needs the cluster secret with the ID "+newSecret.ID()) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestTheOperatorTokenOpensNoBackup(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, oldSecret, 1)
+		_, err := c.as(oldSecret.OperatorToken()).RestoreAll(t.Context(), bytes.NewReader(c.backUp()), true, nil)
+		if !strings.Contains(fmt.Sprint(err), "needs the cluster secret with the ID "+oldSecret.ID()) {
 			t.Errorf("got %v", err)
 		}
 	})
