@@ -71,6 +71,9 @@ func (b Backups) Backup(ctx context.Context, w io.Writer, p store.Partition, asI
 		out, err = archive.NewPartitionWriter(w, head)
 		return err
 	}, func(e store.Entry) error {
+		if holdsIPAddress(e.Key.Family) {
+			return nil
+		}
 		if files && e.Key.Family == schema.FamilyPiece {
 			if err := content.add(ctx, out, e.Key); err != nil {
 				return err
@@ -83,6 +86,10 @@ func (b Backups) Backup(ctx context.Context, w io.Writer, p store.Partition, asI
 	}
 	return out.Close()
 }
+
+// holdsIPAddress reports whether rows say from where a member has logged in. Backups leave them out, since nothing
+// could delete them there when the community's time for them is over.
+func holdsIPAddress(f store.Family) bool { return f == schema.FamilyUsedIP || f == schema.FamilyIPUser }
 
 // maxAdded is the maximum number of block ids that are tracked so that a block shared by several
 // files is added only once.
