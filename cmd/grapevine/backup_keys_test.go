@@ -59,7 +59,8 @@ func TestARotationWarnsOfEarlierBackupsFirstAndTheOldSecretStillOpensThem(t *tes
 	onSite(t, simcluster.Layout{Nodes: 1}, func(s *simulatedSite) {
 		dir, _, _ := s.backUpPicture()
 		before, oldID := newestBackup(s, dir), config.Secret{1}.ID()
-		s.says("secret rotate", `(?s)does not open the backups that were made until now.*`+oldID+`.*About to give`)
+		const rotate = "secret rotate --node https://node-a:7400"
+		s.says(rotate, `(?s)does not open the backups that were made until now.*`+oldID+`.*About to give`)
 		s.says("backup verify "+before, "complete backup") // with the secret that is kept beside the new one
 		s.says("restore --account ada "+before, "Nothing of @ada")
 

@@ -6,7 +6,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -77,6 +79,7 @@ func (rotateVerb) Help() string {
 	return `The cluster keeps serving. Afterwards the old secret opens no connection and makes no valid token.
 Each node writes the new secret to its secret file, and keeps the old one beside it for old backups.
 If the command or a node is interrupted, the nodes continue; run it again to follow them.
+It sends the new secret, so it works only on a node's machine, or over HTTPS.
 
   grapevine secret rotate --data /var/lib/grapevine
   grapevine secret rotate --replace logins --data /var/lib/grapevine
@@ -126,6 +129,12 @@ func (v *rotateVerb) Run(c *console) error {
 	if err != nil {
 		return withSecretAdvice(c, err)
 	}
+	if to := api.OperatorBase(); !isPrivateConnection(to) {
+		return &hinted{
+			fmt.Errorf("the new secret would cross the network unencrypted, to %s; nothing was changed", to),
+			"run this on a node's machine with --data DIR, or give --node an https:// URL or the end of an SSH tunnel",
+		}
+	}
 	switch own, _ := findSecret(file, v.Data); {
 	case v.NewSecretFile != "":
 	case now.Rotation != nil && now.Rotation.To == own.ID(): // a node has replaced the file already
@@ -163,6 +172,26 @@ func (v *rotateVerb) Run(c *console) error {
 		return err
 	}
 	return v.finish(c, out, file, next)
+}
+
+// isPrivateConnection reports whether requests to a URL are encrypted, or stay on this machine.
+func isPrivateConnection(base string) bool {
+	u, err := url.Parse(base)
+	if err != nil {
+		return false
+	}
+	if u.Scheme == "https" || client.OnLoopback(base) {
+		return true
+	}
+	if proxy, err := http.ProxyFromEnvironment(&http.Request{URL: u}); proxy != nil || err != nil {
+		return false
+	}
+	ip := net.ParseIP(u.Hostname())
+	own, _ := net.InterfaceAddrs() // without them, the address counts as another machine's
+	return ip.IsUnspecified() || slices.ContainsFunc(own, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		return ok && network.IP.Equal(ip)
+	})
 }
 
 // secretFile returns the file from which the operator token is derived, or "" if it is given.

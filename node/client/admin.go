@@ -16,6 +16,15 @@ func WithAdmin(url string) Option { return func(c *Client) { c.admin = url } }
 // admins caches the --admin URL of each node URL for which one was needed.
 type admins struct{ sync.Map }
 
+// OperatorBase returns the URL to which cluster operations go: the node's --admin address once an operation has been
+// sent there, and otherwise Base.
+func (c *Client) OperatorBase() string {
+	if admin, known := c.admins.Load(c.base); known {
+		return admin.(*url.URL).String()
+	}
+	return c.base
+}
+
 // send sends a request to the node, and retries on its --admin address if the route is served only
 // there. If that address is unreachable, it returns the node's original reply.
 func (c *Client) send(h *http.Client, req *http.Request) (*http.Response, error) {
