@@ -30,9 +30,10 @@ type accountParts struct {
 
 func (n *Node) buildAccounts(p platformParts) (a accountParts, err error) {
 	a.platformParts = p
+	signUps, exemptsPrivate := n.cfg.SignUpLimit()
 	a.users, err = users.New(users.Config{
 		Rows: n.store, Secrets: n.secrets, Now: n.deps.Now, Earliest: n.clock.Earliest, Cache: n.cache,
-		Ended: p.logIns.ended, HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute,
+		Ended: p.logIns.ended, HashCost: n.deps.HashCost, SignUpsPerMinute: signUps, ExemptsPrivate: exemptsPrivate,
 		Policy: n.policy, Mail: p.mail, CountGuess: n.shareGuesses(p.homes), OwnersHaveAll: n.store.OwnersHaveAll,
 		MembersOnly: n.policy.MembersOnly, HasFederated: n.policy.HasFederated, PublicURL: n.cfg.PublicURL,
 		SendsEmail: p.mail.IsOn,

@@ -38,7 +38,8 @@ func (n *Node) buildOperations(i integrationParts, b backupParts, d discoveryPar
 		Settings: func() []string { return n.settings.Current().Common() },
 		Edge:     n.cfg.Edge, Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"),
 		Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)), LacksFFmpeg: n.cfg.FFmpeg == "",
-		Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate,
+		LacksSignUpLimit: n.cfg.SignUpsPerMinute == 0,
+		Certificate:      n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate,
 
 		// Its data.
 		Store: n.store, Rows: n.store, Engine: n.deps.Engine, BlockBytes: n.blocks.Bytes, LostFiles: n.lostFiles,

@@ -34,10 +34,13 @@ func wantFindings(t *testing.T, x examination, texts ...string) {
 func TestDoctorNamesWhatAPublicClusterLacks(t *testing.T) {
 	t.Parallel()
 	const url = "https://social.example.org"
-	complete := []string{"smtp", "backup-to", "signups-per-minute", "trusted-proxies"}
+	complete := []string{"smtp", "backup-to", "trusted-proxies"}
 	wantFindings(t, publicCluster(""))
 	wantFindings(t, publicCluster(url, complete...))
-	wantFindings(t, publicCluster(url), "no SMTP server", "no scheduled backups", "no sign-up limit", "not trusted")
+	wantFindings(t, publicCluster(url), "no SMTP server", "no scheduled backups", "not trusted")
+	unlimited := publicCluster(url, complete...)
+	unlimited.overview.Nodes[2].Settings.LacksSignUpLimit = true
+	wantFindings(t, unlimited, "on node-c, there is no sign-up limit")
 	wantFindings(t, publicCluster(url, append(complete, "backup-unencrypted")...), "backups are not encrypted")
 	for i, setting := range complete {
 		wantFindings(t, publicCluster(url, slices.Delete(slices.Clone(complete), i, i+1)...), " set --"+setting)

@@ -315,7 +315,10 @@ func settingProblems() []problem {
 			goPublic(s)
 			s.says("config set --backup-unencrypted --backup-to "+s.dir, "")
 		}, func(_ *simulatedSite, a advice) { a.run("config unset") }},
-		{"there is no sign-up limit", 3, goPublic, func(s *simulatedSite, a advice) {
+		{"there is no sign-up limit", 3, func(s *simulatedSite) {
+			s.says("config set --signups-per-minute 0", "")
+			goPublic(s)
+		}, func(s *simulatedSite, a advice) {
 			a.has("restart").run("config set")
 			goPublic(s)
 		}},

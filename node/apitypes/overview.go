@@ -67,6 +67,8 @@ type NodeSettings struct {
 	Common []string `json:"common" nullable:"false" doc:"Names of the settings in use that should be the same on all nodes: admin, acme, tls-cert, trusted-proxies, signups-per-minute, webhook-allow-private, link-previews, drain-seconds, otlp-endpoint, unsafe-faults."`
 	Admin  string   `json:"admin,omitempty" doc:"URL of its --admin, if it has one."`
 
+	LacksSignUpLimit bool `json:"lacks_sign_up_limit,omitempty" doc:"Its --signups-per-minute is 0."`
+
 	LacksFFmpeg bool   `json:"lacks_ffmpeg,omitempty" doc:"It found no ffmpeg when it started."`
 	PublicURL   string `json:"public_url,omitempty" doc:"Its --public-url, if it has one."`
 	Loopback    bool   `json:"loopback,omitempty" doc:"Whether its --http listens on a loopback address only."`

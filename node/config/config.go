@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"os"
 	"strings"
@@ -50,7 +51,7 @@ type Config struct {
 	CacheMB   int `name:"cache-mb" default:"0" placeholder:"N" help:"Memory for all caches together, in MiB. A busy node with full caches takes about twice as much, plus 200 MiB. 0 means a quarter of the memory that the machine, container or service allows."`
 	FileCache int `name:"file-cache" default:"1024" placeholder:"MIB" help:"Disk space for caching files that are stored on other nodes, in MiB. 0 disables the cache."`
 
-	SignUpsPerMinute int `name:"signups-per-minute" default:"0" placeholder:"N" help:"Maximum number of new accounts per minute from one client address; 0 means no limit. Set it if the API is public."`
+	SignUpsPerMinute int `name:"signups-per-minute" default:"auto" placeholder:"N" help:"Maximum number of new accounts per minute from one client address; 0 means no limit. With auto it is 30 for addresses on the internet, and there is none for loopback and private ones."`
 	PostsPerMinute   int `name:"posts-per-minute" default:"6000" placeholder:"N" help:"Maximum number of posts, reposts and messages per minute by one account on this node; 0 means no limit. Imported posts are not counted; imported scheduled posts have a limit of the same size."`
 
 	MaxUploadMB   int `name:"max-upload-mb" default:"100" placeholder:"N" help:"Maximum size of a video or audio upload, in MiB. Images are also limited to 40 MiB."`
@@ -229,4 +230,17 @@ func (c Config) Logger(w io.Writer) *slog.Logger {
 		return slog.New(slog.NewJSONHandler(w, opts))
 	}
 	return slog.New(slog.NewTextHandler(w, opts))
+}
+
+// AutoSignUps is the SignUpsPerMinute that is written as auto.
+const AutoSignUps = math.MinInt32
+
+// SignUpLimit returns the sign-ups per minute from one address, and whether loopback and private addresses are exempt.
+// Those belong to the operator's own programs, or to a proxy that all members share.
+func (c Config) SignUpLimit() (perMinute int, exemptsPrivate bool) {
+	const byDefault = 30 // a school class can sign up together
+	if c.SignUpsPerMinute == AutoSignUps {
+		return byDefault, true
+	}
+	return c.SignUpsPerMinute, false
 }

@@ -248,3 +248,19 @@ func TestBackupSettingsAreValidated(t *testing.T) {
 		}
 	}
 }
+
+func TestSignUpsFromTheInternetAreLimitedUnlessASettingSaysOtherwise(t *testing.T) {
+	t.Parallel()
+	c, err := config.Load(nil, func(name string) (string, bool) { return "x", name == "GRAPEVINE_DATA" }, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n, exemptsPrivate := c.SignUpLimit(); n != 30 || !exemptsPrivate {
+		t.Errorf("by default %d, %t", n, exemptsPrivate)
+	}
+	for _, c.SignUpsPerMinute = range []int{0, 30} {
+		if n, exemptsPrivate := c.SignUpLimit(); n != c.SignUpsPerMinute || exemptsPrivate {
+			t.Errorf("set to %d: %d, %t", c.SignUpsPerMinute, n, exemptsPrivate)
+		}
+	}
+}

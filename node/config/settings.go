@@ -57,7 +57,8 @@ func common() []string {
 func (c Config) Common() []string {
 	out := []string{}
 	for _, f := range table() {
-		if slices.Contains(common(), f.name) && !reflect.ValueOf(c).Field(f.index).IsZero() {
+		isSet := !reflect.ValueOf(c).Field(f.index).IsZero() && f.text(c) != auto
+		if isSet && slices.Contains(common(), f.name) {
 			out = append(out, f.name)
 		}
 	}
@@ -167,6 +168,11 @@ func (f field) text(c Config) string {
 		return strings.Join(v, ",")
 	case time.Duration:
 		return brief(v)
+	case int:
+		if v == AutoSignUps && f.initial == auto {
+			return auto
+		}
+		return fmt.Sprint(v)
 	case uint32:
 		if v == AutoWeight {
 			return auto
@@ -252,7 +258,9 @@ func (f field) set(c *Config, values []string) error {
 		at.SetInt(int64(d))
 	case reflect.Int:
 		var n int64
-		if n, err = strconv.ParseInt(word, 10, f.kind.Bits()); err != nil {
+		if word == auto && f.initial == auto {
+			n = AutoSignUps
+		} else if n, err = strconv.ParseInt(word, 10, f.kind.Bits()); err != nil {
 			return fmt.Errorf("%q must be a whole number", value)
 		}
 		at.SetInt(n)

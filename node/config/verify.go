@@ -113,7 +113,9 @@ func (v *verifier) service() {
 	v.wrong(c.CacheMB != 0 && c.CacheMB < MinCacheMB || c.CacheMB > MaxCacheMB, "cache-mb", "%d must be %d to %d MiB, or 0 for a quarter of the memory", c.CacheMB, MinCacheMB, MaxCacheMB)
 	v.wrong(c.FileCache < 0 || c.FileCache > maxCache, "file-cache", "%d must be 0 to %d MiB", c.FileCache, maxCache)
 	v.wrong(c.DrainSeconds < 0 || c.DrainSeconds > maxDrain, "drain-seconds", "%d must be 0 to %d", c.DrainSeconds, maxDrain)
-	v.wrong(c.SignUpsPerMinute < 0 || c.SignUpsPerMinute > maxPerMinute, "signups-per-minute", "%d must be 0 to %d; 0 means no limit", c.SignUpsPerMinute, maxPerMinute)
+	signUps, _ := c.SignUpLimit()
+	v.wrong(signUps < 0 || signUps > maxPerMinute, "signups-per-minute",
+		"%d must be 0 to %d; 0 means no limit", signUps, maxPerMinute)
 	v.wrong(c.PostsPerMinute < 0 || c.PostsPerMinute > maxPerMinute, "posts-per-minute", "%d must be 0 to %d; 0 means no limit", c.PostsPerMinute, maxPerMinute)
 	v.wrong(c.RemoteMediaMB < 1, "remote-media-mb", "%d must be at least 1", c.RemoteMediaMB)
 	v.wrong(c.MaxUploadMB < 1 || c.MaxUploadMB > maxUpload, "max-upload-mb", "%d must be 1 to %d", c.MaxUploadMB, maxUpload)

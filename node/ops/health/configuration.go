@@ -82,7 +82,7 @@ func SharedSettings() []SharedSetting {
 		{"tls-cert", "passwords and tokens go to the others in clear text"},
 		{"s3", "S3 clients cannot use the others"},
 		{"trusted-proxies", "the others rate-limit all clients behind a proxy as one"},
-		{"signups-per-minute", "clients can bypass the sign-up limit on the others"},
+		{"signups-per-minute", "the sign-up limit depends on the node that a client reaches"},
 		{"webhook-allow-private", "whether a webhook can reach a private address depends on which node sends it"},
 		{"link-previews", "the others serve no link previews"},
 		{"backup-recipients", "which key opens a backup depends on the node that takes it"},

@@ -50,7 +50,7 @@ func risks() []risk {
 		func(n publicNode) bool { return n.has("backup-to") && n.has("backup-unencrypted") },
 	}, {
 		finding.NoSignUpLimit.Found("there is no sign-up limit: one client can create any number of accounts"),
-		without("signups-per-minute"),
+		func(n publicNode) bool { return n.Settings.LacksSignUpLimit },
 	}, {
 		finding.NoFFmpeg.Found("ffmpeg is not installed: GIFs are not converted to video, videos get no preview, " +
 			"and those of iPhones stay in HEVC, which some browsers cannot play"),

@@ -96,6 +96,8 @@ type Config struct {
 	PublicURL string
 	// Loopback says that the API's own listener cannot be reached from other machines.
 	Loopback bool
+	// LacksSignUpLimit is set if the operator has turned that limit off.
+	LacksSignUpLimit bool
 	// LacksFFmpeg is set if the node cannot convert videos.
 	LacksFFmpeg bool
 	LastBackup  func() time.Time // optional

@@ -243,7 +243,7 @@ func (s *Service) report(ctx context.Context, flags byte) (report, error) {
 func (s *Service) settings() *apitypes.NodeSettings {
 	return &apitypes.NodeSettings{
 		Common: s.cfg.Settings(), Admin: s.cfg.Admin, PublicURL: s.cfg.PublicURL, Loopback: s.cfg.Loopback,
-		LacksFFmpeg: s.cfg.LacksFFmpeg,
+		LacksFFmpeg: s.cfg.LacksFFmpeg, LacksSignUpLimit: s.cfg.LacksSignUpLimit,
 	}
 }
 

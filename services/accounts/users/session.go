@@ -11,7 +11,6 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/consistency"
-	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -24,7 +23,7 @@ const releaseTimeout = 2 * time.Second
 // Create signs a user up and logs in. If the sign-up is a repeat with the same Key, it logs in to
 // the account that was created then.
 func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session, error) {
-	if err := s.signUps.Spend(ctx, "sign-ups", s.now(), ratelimit.Client(ctx)); err != nil {
+	if err := s.signUps.spend(ctx, s.now()); err != nil {
 		return social.Session{}, err
 	}
 	n.Username, _ = cutName(n.Username)

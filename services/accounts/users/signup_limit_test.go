@@ -39,3 +39,28 @@ func TestSignUpsAreLimitedPerClientAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestTheDefaultLimitSparesProxiesAndProgramsInPrivateNetworks(t *testing.T) {
+	t.Parallel()
+	s, err := users.New(users.Config{
+		Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: servicetest.New(nil), HashCost: cheap,
+		SignUpsPerMinute: 1, ExemptsPrivate: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	accounts := 0
+	for from, wantLimited := range map[string]bool{
+		"203.0.113.7": true, "2001:db8::/64": true,
+		"127.0.0.1": false, "::/64": false, "10.0.0.7": false, "100.64.0.7": false, "fd00::/64": false,
+	} {
+		for range 2 {
+			accounts++
+			n := social.NewUser{Username: fmt.Sprint("user_", accounts), Password: "correct horse"}
+			_, err = s.Create(ratelimit.WithClient(t.Context(), from), n)
+		}
+		if isLimited := errors.As(err, new(*ratelimit.Error)); isLimited != wantLimited || !isLimited && err != nil {
+			t.Errorf("the second sign-up from %s: %v", from, err)
+		}
+	}
+}

@@ -29,7 +29,6 @@ import (
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/issuers"
 	"grapevine/services/platform/paging"
-	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/text"
@@ -104,6 +103,8 @@ type Config struct {
 	HashCost Cost
 	// SignUpsPerMinute limits the sign-ups from one client address; 0 means no limit.
 	SignUpsPerMinute int
+	// ExemptsPrivate lifts that limit for loopback and private addresses.
+	ExemptsPrivate bool
 	// MembersOnly reports whether only members may read the community. Nil means never.
 	MembersOnly func() bool
 }
@@ -127,7 +128,7 @@ type Service struct {
 	profiles   *memo.Memo[*social.User]
 	limits     *limits
 	countGuess func(context.Context, Guess) (time.Duration, error)
-	signUps    *ratelimit.Limiter
+	signUps    signUpLimit
 
 	membersOnly   func() bool
 	sendsEmail    func() bool
@@ -171,7 +172,7 @@ func New(cfg Config) (*Service, error) {
 		secrets: cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"),
 		ceremonies: secrets.NewEnvelope[ceremony](cfg.Secrets, "passkey challenges"), publicURL: cfg.PublicURL,
 		policy: cfg.Policy, mail: cfg.Mail, passwords: passwords, tokens: tokens, limits: newLimits(),
-		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
+		countGuess: cfg.CountGuess, signUps: newSignUpLimit(cfg),
 	}
 	s.profiles = memo.New(cfg.Cache, memo.Func[*social.User]{Name: "profiles", Compute: s.readProfiles, Size: profileSize})
 	return s, nil
