@@ -38,7 +38,7 @@ type BulkPost struct {
 	ID         string     `json:"id" minLength:"1" maxLength:"512" doc:"The post's ID in the source system."`
 	Author     string     `json:"author" doc:"An account ID in the source system, or @name for an existing account."`
 	Text       string     `json:"text"`
-	Visibility Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to public, or to the author's default or the parent's visibility if that is narrower."`
+	Visibility Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to the narrowest of the author's default, the parent's visibility and, for a locked author, followers."`
 	ReplyTo    string     `json:"reply_to,omitempty" doc:"The ID of the parent post, in the source system or here."`
 	CreatedAt  *time.Time `json:"created_at,omitempty" doc:"Defaults to the time of the import."`
 	LocalOnly  bool       `json:"local_only,omitempty" doc:"Keeps the post from other servers and from visitors. A reply to such a post is always local-only."`

@@ -119,6 +119,42 @@ func TestImportCreatesAccountsFollowsPostsAndLikes(t *testing.T) {
 	})
 }
 
+func TestAPostWithoutAVisibilityIsNoMorePublicThanItsAuthorsDefaultOrLock(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		const people = `{"type":"user","id":"1","username":"ada"}
+{"type":"user","id":"2","username":"bob"}
+{"type":"user","id":"3","username":"cyd"}
+`
+		w.importFile(people)
+		ids, err := w.users.IDs(t.Context(), []string{"ada", "bob", "cyd"})
+		w.must(err)
+		unlisted := social.PostingDefaultsPatch{Visibility: new(social.Unlisted)}
+		_, err = w.users.SetPostingDefaults(t.Context(), social.Identity{User: ids[1]}, ids[1], unlisted)
+		w.must(err)
+		_, err = w.users.Update(t.Context(), social.Identity{User: ids[2]}, ids[2], social.UserPatch{Locked: new(true)})
+		w.must(err)
+
+		w.importFile(people + `{"type":"post","id":"1","author":"1","text":"plain"}
+{"type":"post","id":"2","author":"2","text":"default"}
+{"type":"post","id":"3","author":"3","text":"locked"}
+{"type":"post","id":"4","author":"3","text":"given","visibility":"public"}`)
+		got := map[string]social.Visibility{}
+		for _, id := range ids {
+			posts, _, err := w.posts.Archive(t.Context(), id, "", 10)
+			w.must(err)
+			for _, p := range posts {
+				got[p.Text] = p.Visibility
+			}
+		}
+		want := map[string]social.Visibility{
+			"plain": social.Public, "default": social.Unlisted, "locked": social.Followers, "given": social.Public,
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	})
+}
+
 func TestAReplyWithoutAVisibilityIsNoMorePublicThanItsParent(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		w.importFile(sampleFile + `{"type":"user","id":"19","username":"cyd"}

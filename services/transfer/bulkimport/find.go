@@ -61,6 +61,9 @@ func (t *importer) findUsers(ctx context.Context, batch []*line) error {
 	for i, ref := range refs {
 		if rows[i].Exists() {
 			defaults := schema.PostingDefaults(rows[i])
+			if schema.IsSet(rows[i], schema.FieldLocked) { // unlike with a new post, the author does not see the choice
+				defaults.Visibility = defaults.Visibility.Narrower(social.Followers)
+			}
 			t.users[ref] = entity{id: ids[i], visibility: defaults.Visibility, localOnly: defaults.LocalOnly}
 		}
 	}
