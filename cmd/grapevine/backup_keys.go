@@ -30,15 +30,6 @@ func (i identity) keys(c *console, o operator) (archive.Identities, error) {
 	return all.With(archive.KeysOf(local)...), err
 }
 
-// secretSource has the flags of verbs that use the cluster's secrets, and ask no node.
-type secretSource struct {
-	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret."`
-	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine, whose secrets are used."`
-}
-
-// flags returns them as the operator's flags.
-func (s secretSource) flags() operator { return operator{SecretFile: s.SecretFile, Data: s.Data} }
-
 // localSecrets returns the secret that the flags or the context name, and then the earlier ones that this machine has.
 // It fails only if --secret-file cannot be read.
 func (o operator) localSecrets(c *console) ([]config.Secret, error) {

@@ -25,6 +25,15 @@ type operator struct {
 // flags returns the operator's flags of a verb that embeds them.
 func (o operator) flags() operator { return o }
 
+// secretSource has the flags of verbs that use the cluster's secrets, and ask no node.
+type secretSource struct {
+	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret."`
+	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine, whose secrets are used."`
+}
+
+// flags returns them as the operator's flags.
+func (s secretSource) flags() operator { return operator{SecretFile: s.SecretFile, Data: s.Data} }
+
 // noSecret is the advice if the secret is not found.
 const noSecret = "pass the cluster secret with --secret-file FILE, or the data directory of a node with --data DIR"
 
@@ -78,8 +87,7 @@ func (o operator) client(c *console) (*client.Client, error) {
 }
 
 type tokenVerb struct {
-	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine, whose secret is used."`
-	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret."`
+	secretSource `embed:""`
 
 	Monitor     bool   `env:"-" xor:"kind" help:"Print the monitoring token instead, which only reads the metrics and the state of the cluster."`
 	Application string `xor:"kind" placeholder:"NAME" help:"Print a key for this application instead, which gives access only to the change feed."`

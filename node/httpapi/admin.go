@@ -17,11 +17,11 @@ func PublicListener(ctx context.Context, admin string) context.Context {
 	return context.WithValue(ctx, adminKey{}, admin)
 }
 
-type trustedKey struct{}
+type adminListenerKey struct{}
 
 // AdminListener returns the base context of the listener of --admin. Whoever reaches it may monitor the cluster.
 func AdminListener(ctx context.Context) context.Context {
-	return context.WithValue(ctx, trustedKey{}, true)
+	return context.WithValue(ctx, adminListenerKey{}, true)
 }
 
 // hasMonitorToken reports whether the request has the monitoring token, or the operator's.
@@ -32,7 +32,7 @@ func (x *exchange) hasMonitorToken() bool {
 
 // checkMonitor fails unless the request may read the metrics, and the state and addresses of the nodes.
 func (x *exchange) checkMonitor() error {
-	if x.r.Context().Value(trustedKey{}) != nil || x.hasMonitorToken() {
+	if x.r.Context().Value(adminListenerKey{}) != nil || x.hasMonitorToken() {
 		return nil
 	}
 	err := gateway.NewError(gateway.Unauthorized, "Authorization", "needs the monitoring token or the operator "+

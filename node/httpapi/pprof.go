@@ -18,14 +18,14 @@ const maxProfile = time.Minute
 // pprof` with the token in a header. They are not in the OpenAPI document: their formats
 // are Go's.
 func (a *api) profileRoutes() {
-	a.handle("GET /debug/pprof/", operator, only(operator, pprof.Index))
-	a.handle("GET /debug/pprof/profile", operator, only(operator, a.profile(pprof.Profile)))
-	a.handle("GET /debug/pprof/trace", operator, only(operator, a.profile(pprof.Trace)))
-	a.handle("GET /debug/pprof/symbol", operator, only(operator, pprof.Symbol))
+	a.handle("GET /debug/pprof/", operator, requiring(operator, pprof.Index))
+	a.handle("GET /debug/pprof/profile", operator, requiring(operator, a.profile(pprof.Profile)))
+	a.handle("GET /debug/pprof/trace", operator, requiring(operator, a.profile(pprof.Trace)))
+	a.handle("GET /debug/pprof/symbol", operator, requiring(operator, pprof.Symbol))
 }
 
-// only checks the token for a handler that bypasses huma.
-func only(need access, h http.HandlerFunc) http.HandlerFunc {
+// requiring checks the token for a handler that bypasses huma.
+func requiring(need access, h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		x := exchangeOf(r.Context())
 		if err := x.identify(need, noApps); err != nil {

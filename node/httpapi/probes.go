@@ -78,7 +78,7 @@ func (a *api) plain(rt route, path, summary, contentType string, h http.Handler)
 	}
 	serve := h.ServeHTTP
 	if rt.need == monitor {
-		op.Security, serve = monitorSecurity, only(monitor, serve)
+		op.Security, serve = monitorSecurity, requiring(monitor, serve)
 		a.documentErrors(op, http.StatusUnauthorized)
 	}
 	a.handle("GET "+path, rt, serve)

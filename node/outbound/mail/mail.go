@@ -1,5 +1,5 @@
 // Package mail sends the cluster's email through an SMTP server. Without one it refuses password resets, and
-// drops the rest.
+// drops other messages.
 //
 // Mail waits in a job queue, so it survives the loss of the node that accepted it. Messages contain
 // codes that give access to accounts. So the queue belongs to no account, which keeps it out of the
@@ -150,12 +150,13 @@ func (s *Service) IsOn() bool { return s.currentServer() != nil || s.cfg.LogsMai
 // Send queues a message for sending. Without a server it fails for a reset, with social.CodeEmailNotSetUp, and drops
 // any other message, since the action that caused it stands without it.
 func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
-	switch isOff := !s.IsOn(); {
-	case isOff && m.Template == social.MailReset:
-		return errNoServer
-	case isOff:
+	if !s.IsOn() {
+		if m.Template == social.MailReset {
+			return errNoServer
+		}
 		return nil
-	case m.Once == "":
+	}
+	if m.Once == "" {
 		return s.submit(ctx, task{Message: &m})
 	}
 	// Only the queue knows what other nodes have sent. If it is out of reach, this node sends the

@@ -69,6 +69,7 @@ func withoutAddresses(err error) error {
 	return masked{err}
 }
 
+// masked is an error whose text has no email address.
 type masked struct{ cause error }
 
 func (m masked) Error() string {

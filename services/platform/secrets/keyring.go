@@ -154,7 +154,12 @@ func (s *Set) operating() []Secret {
 // IsOperatorToken reports whether a token is the operator token of the current or the next secret. It takes the
 // same time for all tokens that look like one.
 func (k *Keyring) IsOperatorToken(token string) bool {
-	return strings.HasPrefix(token, operatorPrefix) && slices.ContainsFunc(k.Load().operating(), func(s Secret) bool {
-		return subtle.ConstantTimeCompare([]byte(token), []byte(s.OperatorToken())) == 1
+	return strings.HasPrefix(token, operatorPrefix) && isTokenOf(k.Load().operating(), Secret.OperatorToken, token)
+}
+
+// isTokenOf reports whether one of some secrets yields a token. It compares in constant time.
+func isTokenOf(all []Secret, derive func(Secret) string, token string) bool {
+	return slices.ContainsFunc(all, func(s Secret) bool {
+		return subtle.ConstantTimeCompare([]byte(token), []byte(derive(s))) == 1
 	})
 }

@@ -1,9 +1,7 @@
 package secrets
 
 import (
-	"crypto/subtle"
 	"encoding/base64"
-	"slices"
 	"strings"
 )
 
@@ -17,7 +15,5 @@ func (s Secret) MonitorToken() string {
 
 // IsMonitorToken is like IsOperatorToken, so a rotation ends both.
 func (k *Keyring) IsMonitorToken(token string) bool {
-	return strings.HasPrefix(token, MonitorPrefix) && slices.ContainsFunc(k.Load().Accepted(), func(s Secret) bool {
-		return subtle.ConstantTimeCompare([]byte(token), []byte(s.MonitorToken())) == 1
-	})
+	return strings.HasPrefix(token, MonitorPrefix) && isTokenOf(k.Load().Accepted(), Secret.MonitorToken, token)
 }
