@@ -99,9 +99,10 @@
 # Disk space for caching files that are stored on other nodes, in MiB. 0 disables the cache.
 #file-cache: 1024
 
-# Maximum number of new accounts per minute from one client address; 0 means no limit. Set it
-# if the API is public.
-#signups-per-minute: 0
+# Maximum number of new accounts per minute from one client address; 0 means no limit. With
+# auto it is 30 for addresses on the internet, and there is none for loopback and private
+# ones.
+#signups-per-minute: auto
 
 # Maximum number of posts, reposts and messages per minute by one account on this node; 0
 # means no limit. Imported posts are not counted; imported scheduled posts have a limit of the
