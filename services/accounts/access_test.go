@@ -143,7 +143,7 @@ func TestEveryChangeOfCredentialsIsMailedToThePreviousAddress(t *testing.T) {
 		w.Succeeds(w.As("ada", 0).SetPassword(ctx, client.Me, client.NewPassword{Current: simcluster.Password, New: "another password"}))
 		told("new@example.org", "password was changed")
 		code := testenv.Must(w.Operator().GiveResetCode(ctx, "@ada", social.StaffReset{ShowCode: true})).Code
-		told("new@example.org", "A moderator has created a link")
+		told("new@example.org", "An admin has created a link")
 		w.Succeeds(w.As(simcluster.Visitor, 0).ResetPassword(ctx, code, simcluster.Password))
 		told("new@example.org", "password was reset")
 		w.Tokens["ada"] = testenv.Must(w.OpenSession(0, "ada", simcluster.Password)).Token
@@ -223,6 +223,21 @@ func TestTheOtherSideOfASplitCannotKeepWhatTheOwnerHasEnded(t *testing.T) {
 			_, _, err := w.Nodes[0].Objects().Authenticate(ctx, k.AccessKey)
 			w.Equal("true", social.KindOf(err) == social.NotFound)
 		}
+	})
+}
+
+func TestAMajorityCannotKeepWhatTheOwnerHasEndedOnTheOtherSideOfASplit(t *testing.T) {
+	simcluster.WithCommunity(t, 5, func(w *simcluster.Simulation) {
+		ctx := w.T.Context()
+		key := testenv.Must(w.As("ada", 0).CreateAccessKey(ctx, client.NewAccessKey{}))
+		all, _ := accessOf(w)
+		minority, majority := cutOffOneOwner(w)
+		w.Succeeds(w.As("ada", minority).LogOutEverywhere(ctx))
+		time.Sleep(time.Second) // so that the intruder's logout is the later one
+		w.Succeeds(w.As("ada", majority).LogOutEverywhere(ctx, all[0].ID))
+		w.Heal()
+		_, _, err := w.Nodes[0].Objects().Authenticate(ctx, key.AccessKey)
+		w.Equal("true", social.KindOf(err) == social.NotFound)
 	})
 }
 

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -11,10 +12,10 @@ import (
 )
 
 // Keep returns the mutations with which some entries of who's List outlast an event that is written with them.
-// loggedOut is the mark that it writes, or "". Keeping takes a majority of the owners: otherwise an intruder on the
-// other side of a split could keep what the owner has ended.
+// mark is what it writes to schema.FieldKeptAccess, or "". Keeping takes a majority of the owners, so that only one
+// side of a split writes that field.
 func (s Service) Keep(
-	ctx context.Context, who social.Identity, ids []string, loggedOut string,
+	ctx context.Context, who social.Identity, ids []string, mark string,
 ) (ms []store.Mutation, _ error) {
 	if len(ids) == 0 {
 		return nil, nil
@@ -24,9 +25,7 @@ func (s Service) Keep(
 		return nil, err
 	}
 	by, err := s.Issuers.Issue(ctx, who)
-	if loggedOut != "" {
-		by.LoggedOut = loggedOut
-	}
+	by.Kept = cmp.Or(mark, by.Kept)
 	for _, row := range rows {
 		by.IsStaff = row.Family == schema.FamilyInvite
 		ms = append(ms, schema.Set(row, by.Field()))

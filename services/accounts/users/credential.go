@@ -65,6 +65,9 @@ func (s *Service) logOutAll(
 	ctx context.Context, who social.Identity, e social.AccessEvent, keep []string, fields ...store.FieldValue,
 ) error {
 	mark := schema.Mark(schema.FieldLoggedOut, e, s.now())
+	if len(keep) > 0 {
+		mark.ID = schema.FieldKeptAccess
+	}
 	ms, err := s.access.Keep(ctx, who, keep, string(mark.Value))
 	if err != nil {
 		return err

@@ -53,9 +53,10 @@ func (s Service) issue(ctx context.Context, who social.Identity) (by schema.Issu
 		Account: who.User, Key: who.Key,
 		LogIns:    slices.DeleteFunc([]string{who.TokenID, who.AuthorizedBy}, func(id string) bool { return id == "" }),
 		LoggedOut: schema.TextOf(found[0], schema.FieldLoggedOut), Demoted: schema.TextOf(found[0], schema.FieldDemoted),
+		Kept: schema.TextOf(found[0], schema.FieldKeptAccess),
 	}
 	reset = schema.TextOf(found[0], schema.FieldReset)
-	if reset+by.LoggedOut != "" && who.Generation != schema.Generation(found[0]) {
+	if reset+by.LoggedOut+by.Kept != "" && who.Generation != schema.Generation(found[0]) {
 		return by, "", social.Errorf(social.Unauthenticated,
 			"the account was logged out meanwhile; log in again").WithCode(social.CodeTokenInvalid)
 	}

@@ -87,6 +87,8 @@ var (
 	FieldMailPassword = field(Field{Number: 14, Name: "gets a password by email"}, FamilyCredential)
 	// The Mark of the latest logout everywhere, which a new password includes.
 	FieldLoggedOut = field(Field{Number: 15, Name: "latest logout everywhere", Feature: Issuers}, FamilyCredential)
+	// Takes its place if that logout keeps something, and so never overwrites one from the other side of a split.
+	FieldKeptAccess = field(Field{Number: 17, Name: "latest logout with keep", Feature: Issuers}, FamilyCredential)
 	// The Mark of the latest demotion or suspension.
 	FieldDemoted = field(Field{Number: 16, Name: "latest demotion", Feature: Issuers}, FamilyCredential)
 	FieldContact = field(Field{Number: 70, Name: "URI and inbox"}, FamilyCredential) // see Contact

@@ -21,8 +21,9 @@ type Issuer struct {
 	LogIns []string `json:"logins,omitempty"`
 	// Key has made the login.
 	Key *social.ApplicationKey `json:"key,omitempty"`
-	// LoggedOut and Demoted are what the account had in FieldLoggedOut and FieldDemoted.
+	// LoggedOut, Kept and Demoted are what the account had in FieldLoggedOut, FieldKeptAccess and FieldDemoted.
 	LoggedOut string `json:"logged_out,omitempty"`
+	Kept      string `json:"kept,omitempty"`
 	Demoted   string `json:"demoted,omitempty"`
 	// Secret is the ID of the cluster secret whose operator token was used.
 	Secret string `json:"secret,omitempty"`
@@ -51,15 +52,22 @@ func IssuerOf(row crdt.Row) (i Issuer, _ error) {
 // Distrusted is the key of a login that another has revoked. Unlike Revoked, it is kept for good.
 func Distrusted(user, login string) store.Key { return pair(FamilyDistrusted, user, login) }
 
-// Mark returns a value for FieldLoggedOut or FieldDemoted that it has never had.
+// Mark returns a value for FieldLoggedOut, FieldKeptAccess or FieldDemoted that it has never had.
 func Mark(field uint8, e social.AccessEvent, now time.Time) store.FieldValue {
 	return Text(field, string(e)+" "+social.NewID(0, now))
+}
+
+// logOuts returns a text that each logout everywhere changes, and that is empty before the first.
+func logOuts(credential crdt.Row) string {
+	return TextOf(credential, FieldLoggedOut) + TextOf(credential, FieldKeptAccess)
 }
 
 // EventsSince returns the latest events that have replaced the issuer's marks in its account's credential.
 func (i Issuer) EventsSince(credential crdt.Row) (events []social.AccessEvent) {
 	for _, m := range []struct{ was, is string }{
-		{i.LoggedOut, TextOf(credential, FieldLoggedOut)}, {i.Demoted, TextOf(credential, FieldDemoted)},
+		{i.LoggedOut, TextOf(credential, FieldLoggedOut)},
+		{i.Kept, TextOf(credential, FieldKeptAccess)},
+		{i.Demoted, TextOf(credential, FieldDemoted)},
 	} {
 		switch event, id, isMark := strings.Cut(m.is, " "); {
 		case m.is == m.was, i.Unrecorded.After(social.TimeOf(id)):

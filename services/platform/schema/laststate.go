@@ -105,7 +105,7 @@ func NewLastState(user string, credential crdt.Row) (LastState, error) {
 	for field, value := range map[uint8]string{FieldHash: c.PHC, FieldFactor: c.Factor + c.LastPasskey, FieldEmail: ResetAddress(credential)} {
 		s.Grants = append(s.Grants, digest(Credential(user), field, value))
 	}
-	if mark := TextOf(credential, FieldLoggedOut); mark != "" {
+	if mark := logOuts(credential); mark != "" {
 		s.Grants = append(s.Grants, digest(Credential(user), FieldLoggedOut), digest(Credential(user), FieldLoggedOut, mark))
 	}
 	return s, err
@@ -187,7 +187,7 @@ func (s LastState) HadCredential(user string, field uint8, value string) bool {
 // WasLoggedOutSince reports whether the account is known to have been logged out everywhere since a backup.
 func (s LastState) WasLoggedOutSince(user string, saved crdt.Row) bool {
 	hasMark := s.has(digest(Credential(user), FieldLoggedOut))
-	return hasMark && !s.HadCredential(user, FieldLoggedOut, TextOf(saved, FieldLoggedOut))
+	return hasMark && !s.HadCredential(user, FieldLoggedOut, logOuts(saved))
 }
 
 // Had reports whether a row that grants access is known to have existed.
