@@ -86,7 +86,7 @@ func (a *api) recoveryRoutes() {
 	})
 	register(a, anyone.with(open, slow), huma.Operation{
 		OperationID: "reset-password", Method: http.MethodPost, Path: resetsPath + "{code}", Tags: tags, DefaultStatus: http.StatusNoContent,
-		Summary: "Reset your password with a code from an email or a moderator, and log out everywhere",
+		Summary: "Reset your password with a code from an email or an admin, and log out everywhere",
 	}, func(ctx context.Context, in *struct {
 		CodeInput
 		Body apitypes.ResetPassword

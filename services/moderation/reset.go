@@ -46,11 +46,11 @@ func (s *Service) showsCode(ctx context.Context, by staff, u social.User, isWant
 		return false, err
 	case getsMail && isWanted && by != operator:
 		return false, social.Errorf(social.Forbidden,
-			"@%s gets the code by email; if that address is lost, ask the operator", u.Username).
+			"the code goes to @%s by email; if that address is lost, ask the operator", u.Username).
 			WithCode(social.CodeRoleRequired)
 	case !getsMail && by.rank < social.RoleAdmin.Rank():
 		return false, social.Errorf(social.Forbidden,
-			"@%s cannot get the code by email, and only an admin or the operator may see it; ask one", u.Username).
+			"the code cannot go to @%s by email, and only an admin or the operator may see it; ask one", u.Username).
 			WithCode(social.CodeRoleRequired)
 	}
 	return isWanted || !getsMail, nil

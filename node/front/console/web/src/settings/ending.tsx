@@ -1,7 +1,7 @@
 // What ends with a login or with the password, and the choice of what goes on working.
 
 import { api } from '../core/api';
-import { duration, t } from '../core/i18n';
+import { dateTime, duration, t } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { ask } from '../ui/dialog';
 import { Check, type Values } from '../ui/form';
@@ -37,12 +37,25 @@ export async function loadEnding(ending: string) {
   return all;
 }
 
-export const KeepChoice = ({ ending }: { ending: Access[] }) =>
+/** An intruder can copy a name, but not the time or the ID of a key. */
+function detailOf(access: Access) {
+  const { kind, name, target, created_at } = access;
+  const parts = [kindName(access), kind === 'access_key' && name && target, t('Created {date}', { date: dateTime(created_at) })];
+  return parts.filter(Boolean).join(' · ');
+}
+
+export const KeepChoice = ({ ending, selected = [] }: { ending: Access[]; selected?: string[] }) =>
   ending.length === 0 ? null : (
     <fieldset id="ending">
       <legend>{t('These will stop working. Select those that you recognize and want to keep.')}</legend>
       {ending.map((access) => (
-        <Check key={access.id} name={access.id} label={<bdi>{accessName(access)}</bdi>} help={kindName(access)} />
+        <Check
+          key={access.id}
+          name={access.id}
+          defaultChecked={selected.includes(access.id)}
+          label={<bdi>{accessName(access)}</bdi>}
+          help={detailOf(access)}
+        />
       ))}
     </fieldset>
   );
@@ -51,7 +64,7 @@ export const KeepChoice = ({ ending }: { ending: Access[] }) =>
 export const keptIn = (values: Values, ending: Access[]) => ending.flatMap(({ id }) => (values[id] ? id : []));
 
 /** Asks which to keep of what would end, unless that is nothing. Resolves to undefined if the reader cancels. */
-export async function askToKeep(title: string, issuer: string) {
+export async function askToKeep(title: string, issuer: string, selected: string[] = []) {
   const ending = await loadEnding(issuer);
   if (ending.length === 0) return [];
   return new Promise<string[] | undefined>((resolve) => {
@@ -59,6 +72,6 @@ export async function askToKeep(title: string, issuer: string) {
     const agree = (values: Values) => {
       kept = keptIn(values, ending);
     };
-    ask({ title, about: Date.now() }, agree, <KeepChoice ending={ending} />, () => resolve(kept));
+    ask({ title, about: Date.now() }, agree, <KeepChoice ending={ending} selected={selected} />, () => resolve(kept));
   });
 }

@@ -1,5 +1,6 @@
 // The email address, two-factor authentication and the password.
 
+import { useRef } from 'preact/hooks';
 import { api } from '../core/api';
 import { fill, plural, t } from '../core/i18n';
 import { logIn } from '../core/login';
@@ -86,7 +87,7 @@ function Protections({ security, reload }: { security: Schemas['Security']; relo
     });
   const address = (
     <>
-      {email ? <bdi>{email}</bdi> : t('Not set. Without one, only a moderator can reset your password.')}
+      {email ? <bdi>{email}</bdi> : t('Not set. Without one, only an admin can reset your password.')}
       {community.value.lacks_email && <span class="line">{noEmail()}</span>}
       {unconfirmed && (
         <a class="line" href="/confirm">
@@ -130,10 +131,13 @@ function Protections({ security, reload }: { security: Schemas['Security']; relo
 
 function PasswordForm() {
   const username = viewer.value?.username ?? '';
+  const selected = useRef<string[]>([]); // for the next attempt, if the password is wrong
   async function change({ current_password = '', new_password = '' }: Values, form: HTMLFormElement) {
-    const keep = await askToKeep(t('Change password'), 'all');
+    const keep = await askToKeep(t('Change password'), 'all', selected.current);
     if (!keep) return;
+    selected.current = keep;
     await api.put('/v1/users/{user}/password', { user: 'me', body: { current_password, new_password, keep } });
+    selected.current = [];
     proof.value = undefined;
     // That has ended this session too. With two-factor authentication, the login form follows.
     await logIn({ username, password: new_password }).catch(endSession);

@@ -28,7 +28,7 @@ const appealable = (): Partial<Record<string, string>> => ({
   purge: t('A moderator removed your post'),
   disable: t('Your account was disabled'),
   sensitive: t('All your media are now shown as sensitive'),
-  reset: t('A moderator created a password reset link for your account'),
+  reset: t('A moderator or admin created a password reset link for your account'),
 });
 
 function titleOf({ kind, action = '', post, excerpt }: Notice) {

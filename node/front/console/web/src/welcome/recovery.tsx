@@ -39,8 +39,8 @@ export function Reset() {
             required
             help={
               community.value.lacks_email
-                ? `${noEmail()} ${t('Ask a moderator for a reset link.')}`
-                : t('If your account has no email address, ask a moderator for a reset link.')
+                ? `${noEmail()} ${t('Ask an admin for a reset link.')}`
+                : t('If your account has no email address, ask an admin for a reset link.')
             }
           />
           <Submit>{t('Send reset code')}</Submit>

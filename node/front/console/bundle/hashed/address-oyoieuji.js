@@ -1,0 +1,1 @@
+import{On as e}from"./index-Cj222-Lk.js";function t(){let{handle_domain:t,federation_domain:n}=e.value.settings;return t??n??location.host}var n=e=>e.origin?`@${e.username}`:`@${e.username}@${t()}`,r=e=>`⁦@${e}⁩`;export{r as n,t as r,n as t};

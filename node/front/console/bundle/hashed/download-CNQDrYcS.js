@@ -1,1 +1,0 @@
-import{xr as e}from"./index-HopR_dto.js";var t=async(t,r)=>n(await e(`GET`,t),r);async function n(e,t){let n=URL.createObjectURL(await e.blob());Object.assign(document.createElement(`a`),{href:n,download:t}).click(),setTimeout(()=>URL.revokeObjectURL(n),6e4)}export{n,t};

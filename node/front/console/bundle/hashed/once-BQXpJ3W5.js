@@ -1,1 +1,0 @@
-import{ri as e,yr as t}from"./index-HopR_dto.js";function n(){let n=e(void 0);return async(e,r)=>{n.current?.text!==e&&(n.current={text:e,key:t()});let i=await r(n.current.key);return n.current=void 0,i}}export{n as t};

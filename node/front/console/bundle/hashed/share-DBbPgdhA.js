@@ -1,3 +1,0 @@
-import{Gr as e,Jn as t,Ln as n,Y as r,qn as i,z as a}from"./index-HopR_dto.js";function o(){let{query:o}=t.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return n(a,{title:e(`Share`),back:`/home`,children:n(`div`,{class:`inline-composer`,children:n(r,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>i(`/home`,{replace:!0})},s)})})}export{o as Share};
