@@ -221,6 +221,12 @@ func (v *rotateVerb) planRotation(
 	if now.Rotation != nil || now.ID == next.ID() {
 		return nil, nil, nil
 	}
+	if h, err := c.client.Health(c.ctx); len(v.Keep) > 0 && err == nil && (h.Upgrade == nil || !h.Upgrade.Finalized) {
+		return nil, nil, &hinted{
+			errors.New("--keep works only once the upgrade is finalized; nothing was changed"),
+			"rotate without it, or first run `grapevine upgrade finalize --secret-file FILE`",
+		}
+	}
 	kept, ended, err = v.plan(c, social.EndingAll)
 	isKey := func(a social.Access) bool { return a.Kind == social.AccessApplicationKey }
 	switch {
@@ -323,6 +329,7 @@ func (v *rotateVerb) finish(c *console, out rotated, file string, next config.Se
 	}
 	fmt.Fprintf(c.out, "The cluster secret is changed. The new one (%s) is in %s: keep a copy elsewhere, since backups from now on need it.\n", out.ID, out.SecretFile)
 	fmt.Fprintf(c.out, "Earlier backups need the old one%s. Programs that use the operator token need the new token, from `grapevine token --secret-file FILE`.\n", within(out.OldSecretFile))
+	fmt.Fprintln(c.out, "So does Prometheus, from `grapevine token --monitor --secret-file FILE`.")
 	fmt.Fprintln(c.out, "If the token had leaked, also check who has a role, and the mail server, "+
 		"where backups go, and the provider of single sign-on.")
 	return nil

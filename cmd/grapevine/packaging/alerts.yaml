@@ -36,7 +36,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A node is down, as seen by {{ $labels.instance }}"
-          do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`."
+          do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`. If all nodes run, the secret may have been rotated: give Prometheus the token from `grapevine token --monitor --secret-file FILE`."
       - alert: GrapevineNodeNotReady
         expr: grapevine_ready == 0
         for: 2m

@@ -83,7 +83,7 @@ tests:
           - exp_labels: {severity: "warning", job: "grapevine", instance: "a:7400"}
             exp_annotations:
               summary: "A node is down, as seen by a:7400"
-              do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`."
+              do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`. If all nodes run, the secret may have been rotated: give Prometheus the token from `grapevine token --monitor --secret-file FILE`."
   - name: a member that another holds for dead is a node down
     interval: 30s
     input_series:
@@ -102,7 +102,7 @@ tests:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
               summary: "A node is down, as seen by a:7400"
-              do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`."
+              do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`. If all nodes run, the secret may have been rotated: give Prometheus the token from `grapevine token --monitor --secret-file FILE`."
   - name: a node that has left is not down, though it is still scraped, and one that cannot be scraped is
     interval: 30s
     input_series:
@@ -120,11 +120,11 @@ tests:
           - exp_labels: {severity: "warning", job: "grapevine", instance: "b:7400"}
             exp_annotations:
               summary: "A node is down, as seen by b:7400"
-              do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`."
+              do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`. If all nodes run, the secret may have been rotated: give Prometheus the token from `grapevine token --monitor --secret-file FILE`."
           - exp_labels: {severity: "warning", job: "grapevine", instance: "c:7400"}
             exp_annotations:
               summary: "A node is down, as seen by c:7400"
-              do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`."
+              do: "`grapevine status` names it. Start it or fix the network to it. If it will never return, run `grapevine forget NODE --secret-file FILE`. If all nodes run, the secret may have been rotated: give Prometheus the token from `grapevine token --monitor --secret-file FILE`."
   - name: a node that starts for a minute is not one that does not serve
     interval: 30s
     input_series:
