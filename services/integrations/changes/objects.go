@@ -96,17 +96,12 @@ func postOf(v *view, k store.Key, row crdt.Row) (any, error) {
 	return p, nil
 }
 
-func reactionOf(v *view, k store.Key, row crdt.Row) (any, error) {
+func reactionOf(_ *view, k store.Key, row crdt.Row) (any, error) {
 	user, post, _ := schema.Split(k)
 	r := social.Reaction{User: user, Post: post, CreatedAt: since(row)}
 	if k.Family == schema.FamilyReposted {
 		last, _ := row.Last()
 		r.Repost = string(last.Value)
-	}
-	if _, isID := social.SlotOf(r.Repost); isID && v.filter.Public {
-		if repost, err := v.storeView.Get(schema.Post(r.Repost)); err != nil || schema.IsSet(repost, schema.FieldLocalOnly) {
-			return nil, err
-		}
 	}
 	return r, nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
@@ -47,9 +48,73 @@ func (v *view) privateFollow(k store.Key) (bool, error) {
 	return mark.Exists(), err
 }
 
-// conceal removes the parent's id from replies, unless the parent is known to be public. The parent
-// is in another partition, so the owner that sent the reply could not check it.
-func (s *Service) conceal(ctx context.Context, changes []wireChange) error {
+// conceal keeps changes from naming a post that is not public. That post is in another partition, so the owner that
+// sent them could not check it.
+func (s *Service) conceal(ctx context.Context, changes []wireChange) ([]wireChange, error) {
+	if err := s.concealParents(ctx, changes); err != nil {
+		return nil, err
+	}
+	var reposted []string
+	for _, c := range changes {
+		if post := repostedIn(c); post != "" {
+			reposted = append(reposted, post)
+		}
+	}
+	private, err := s.privateAmong(ctx, slices.Compact(slices.Sorted(slices.Values(reposted))))
+	return slices.DeleteFunc(changes, func(c wireChange) bool { return private[repostedIn(c)] }), err
+}
+
+// repostedIn returns the post that a repost or its deletion names, and "" for any other change.
+func repostedIn(c wireChange) string {
+	if c.Type != social.TypeRepost {
+		return ""
+	}
+	_, post, _ := strings.Cut(c.ID, "/")
+	return post
+}
+
+// privateAmong returns which of some posts are not public, or were not when they were deleted.
+func (s *Service) privateAmong(ctx context.Context, posts []string) (map[string]bool, error) {
+	private := map[string]bool{}
+	for some := range slices.Chunk(posts, social.DefaultPage) {
+		unknown, err := s.readPrivacy(ctx, some, private)
+		if err == nil && len(unknown) > 0 { // they may be new
+			_, err = s.readPrivacy(consistency.Majority(ctx), unknown, private)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read reposted posts: %w", err)
+		}
+	}
+	return private, nil
+}
+
+// readPrivacy records in private which posts are so, and returns those of which it finds no trace.
+func (s *Service) readPrivacy(ctx context.Context, posts []string, private map[string]bool) ([]string, error) {
+	var keys []store.Key
+	for _, id := range posts {
+		keys = append(keys, schema.Post(id), schema.NeverPublic(id))
+	}
+	rows, err := s.cfg.Rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+	var unknown []string
+	for i, id := range posts {
+		switch post, neverPublic := rows[2*i], rows[2*i+1]; {
+		case post.Exists():
+			p, malformed := schema.DecodePost(id, post)
+			private[id] = malformed != nil || !p.IsPublic()
+		case neverPublic.Exists():
+			private[id] = true
+		default:
+			unknown = append(unknown, id)
+		}
+	}
+	return unknown, nil
+}
+
+// concealParents removes the parent's id from replies, unless the parent is known to be public.
+func (s *Service) concealParents(ctx context.Context, changes []wireChange) error {
 	type reply struct {
 		social.Post
 		line *wireChange

@@ -330,7 +330,7 @@ func (r *Reader) poll(ctx context.Context, polling *sync.WaitGroup, node string,
 	polling.Go(func() {
 		p := pollResult{node: node, partitions: partitions}
 		if p.answer, p.err = r.s.askNode(one, node, q); p.err == nil && q.Filter.Public {
-			p.err = r.s.conceal(ctx, p.answer.Changes)
+			p.answer.Changes, p.err = r.s.conceal(ctx, p.answer.Changes)
 		}
 		if p.err != nil && one.Err() != nil {
 			p.err = context.Canceled

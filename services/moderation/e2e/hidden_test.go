@@ -198,6 +198,45 @@ func TestPublicFeedMentionsNothingThatWasNeverPublic(t *testing.T) {
 	})
 }
 
+func TestPublicFeedNamesNoPrivatePostWhenItsRepostEnds(t *testing.T) {
+	simcluster.Sharded.WithCommunity(t, func(w *simcluster.Simulation) {
+		ctx, ada, bob := w.T.Context(), w.As("ada", 0), w.As("bob", 0)
+		public := w.PublicConsumer()
+		post := func(n client.NewPost) string { return testenv.Must(ada.Post(ctx, n)).ID }
+		open := post(client.NewPost{Text: "for all"})
+		undone := post(client.NewPost{Text: "among us", LocalOnly: true})
+		deleted := post(client.NewPost{Text: "among us too", LocalOnly: true})
+		private := post(client.NewPost{Text: "for my followers", Visibility: social.Followers})
+		w.Settle()
+		for _, id := range []string{open, undone, deleted} {
+			w.Succeeds(bob.Repost(ctx, id, ""))
+		}
+		w.Succeeds(ada.Repost(ctx, private, social.Followers))
+		w.Settle()
+		public.Read(0, 0)
+		w.Equal("1", public.Has("repost"))
+
+		secrets := []string{undone, deleted, private}
+		for _, repost := range testenv.Must(bob.UserPosts(ctx, "@bob", social.PageRequest{})).Items {
+			if repost.LocalOnly {
+				secrets = append(secrets, repost.ID)
+			}
+		}
+		w.Succeeds(bob.Unrepost(ctx, open))
+		w.Succeeds(bob.Unrepost(ctx, undone))
+		w.Succeeds(ada.Unrepost(ctx, private))
+		w.Succeeds(ada.DeletePost(ctx, deleted))
+		w.Settle()
+		public.Read(1, 0)
+		w.Equal("0 5", public.Has("repost"), len(secrets))
+		for i, id := range secrets {
+			if strings.Contains(public.Lines, id) {
+				w.T.Errorf("the feed names post %d: %s", i, public.Lines)
+			}
+		}
+	})
+}
+
 // skipDays also restarts the nodes, which begins their daily work.
 func skipDays(w *simcluster.Simulation, days int) {
 	w.SkipTime(time.Duration(days) * 24 * time.Hour)

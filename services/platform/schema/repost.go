@@ -80,9 +80,10 @@ func RepostsIn(row crdt.Row) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// RepostPostRemoval is PostRemoval for the post of a repost, whose row has the key k.
+// RepostPostRemoval is PostRemoval for the post of a repost, whose row has the key k. A member's may be local-only,
+// which the key does not tell. The change feed has no repost as a post, so the public one can omit all these deletions.
 func RepostPostRemoval(k store.Key, id string) (ms []store.Mutation) {
-	if k.Family == FamilyPrivatelyReposted {
+	if k.Family == FamilyPrivatelyReposted || !social.IsRemote(First(k)) {
 		ms = append(ms, store.Mutation{Key: NeverPublic(id), Op: store.Put})
 	}
 	return append(ms, PostRemoval(First(k), id)...)
