@@ -28,6 +28,8 @@ const (
 	maxPending = 48 * time.Hour
 	// arrivalTime is the time within which a write reaches all its owners, or they notice that they are cut off.
 	arrivalTime = 20 * time.Second
+	// maxHeld is how long a retraction waits for the community to federate with its recipient again.
+	maxHeld = 90 * 24 * time.Hour
 )
 
 // task runs the rows of a family, which are documents of type T. A row is removed once run has succeeded
@@ -37,6 +39,8 @@ type task[T any] struct {
 	open  func(context.Context) (*scope, error)
 	route func(context.Context, T) (delivery.Route, error)
 	run   func(context.Context, *scope, T, attempt) error
+	// retracts reports whether a row takes back something that another server may have.
+	retracts func(T) bool
 }
 
 // attempt describes an attempt at a job or a delivery.
@@ -124,7 +128,20 @@ func (t task[T]) attempt(ctx context.Context, k store.Key, _ int) (delivery.Resu
 	if err = cmp.Or(err, malformed); err == nil {
 		err = guarded(ctx, func(ctx context.Context) error { return t.run(ctx, c, v, a) })
 	}
+	if errors.Is(err, ErrOff) && t.retracts(v) {
+		err = c.hold(a, err)
+	}
 	return c.settle(ctx, k, row, a, err)
+}
+
+// hold postpones a retraction whose recipient the community does not federate with now. In the end it returns refusal.
+func (c *scope) hold(a attempt, refusal error) error {
+	now := c.cfg.Now()
+	age := now.Sub(a.created.Time())
+	if age >= maxHeld {
+		return refusal
+	}
+	return notBefore{now.Add(min(max(arrivalTime, age/4), probeInterval))}
 }
 
 var errPanic = errors.New("panic")

@@ -40,6 +40,9 @@ const (
 	toAll             // also those that moderators have deleted, and suspended domains
 )
 
+// retracts reports whether an activity with this reach takes something back.
+func (r reach) retracts() bool { return r != toVisible }
+
 func reachOf(d schema.ActivityDelivery) reach {
 	var a struct {
 		Type   string
@@ -62,6 +65,16 @@ func (c *scope) admitFor(r reach, uri string) error {
 		return nil
 	}
 	return err
+}
+
+// isHeld reports whether an activity for an inbox waits until the community federates with its server again.
+func (c *scope) isHeld(r reach, inbox string) bool {
+	return r.retracts() && social.KindOf(c.admitFor(r, inbox)) == social.Forbidden
+}
+
+// mayQueue reports whether an activity is queued for an actor's inbox.
+func (c *scope) mayQueue(r reach, actor, inbox string) bool {
+	return c.isHeld(r, inbox) || c.admitFor(r, actor) == nil && c.admitFor(r, inbox) == nil
 }
 
 // literal returns the delivery of an activity that is sent as it is.
@@ -129,7 +142,7 @@ func (c broadcaster) inboxesOf(ctx context.Context, to audience, r reach) (*inbo
 }
 
 func (in *inboxes) addInbox(inbox string) {
-	if _, known := in.named[inbox]; !known && in.admit(inbox) == nil {
+	if _, known := in.named[inbox]; !known && in.mayQueue(in.reach, inbox, inbox) {
 		in.named[inbox] = nil
 	}
 }
@@ -145,7 +158,7 @@ func (in *inboxes) addListed(ctx context.Context, f store.Family, owner string) 
 func (in *inboxes) add(ctx context.Context, ids []string) error {
 	err := in.eachAccount(ctx, ids, func(a account) {
 		hidden := a.Standing.Hidden() && in.reach == toVisible || a.isDeleted && in.reach != toAll
-		if hidden || in.admitFor(in.reach, a.Origin.URI) != nil || in.admitFor(in.reach, a.Inbox) != nil || in.wants != nil && !in.wants(a) {
+		if hidden || !in.mayQueue(in.reach, a.Origin.URI, a.Inbox) || in.wants != nil && !in.wants(a) {
 			return
 		}
 		if named := in.named[a.Inbox]; len(named) < maxNamed && !slices.Contains(named, a.ID) {

@@ -76,9 +76,13 @@ func (c deliverer) deliver(ctx context.Context, d schema.ActivityDelivery, a att
 }
 
 func (c deliverer) deliverOnce(ctx context.Context, host string, d schema.ActivityDelivery, a attempt) error {
+	r := reachOf(d)
+	if c.isHeld(r, d.Inbox) {
+		return c.hold(a, c.admit(d.Inbox))
+	}
 	to, err := c.server(ctx, host)
 	if err == nil {
-		err = cmp.Or(c.admitFor(reachOf(d), d.Inbox), c.checkRelay(ctx, d), c.holdBack(to, a))
+		err = cmp.Or(c.admitFor(r, d.Inbox), c.checkRelay(ctx, d), c.holdBack(to, a))
 	}
 	if err != nil {
 		return err

@@ -45,8 +45,9 @@ func (s *Service) Kinds() []delivery.Kind {
 	deliver := func(ctx context.Context, c *scope, d schema.ActivityDelivery, a attempt) error {
 		return s.deliverer.within(c).deliver(ctx, d, a)
 	}
-	jobs := task[job]{s.cfg.RemoteConfig, s.open, s.routeJob, work}
-	sends := task[schema.ActivityDelivery]{s.cfg.RemoteConfig, s.open, routeDelivery, deliver}
+	jobs := task[job]{s.cfg.RemoteConfig, s.open, s.routeJob, work, isRetraction}
+	retracts := func(d schema.ActivityDelivery) bool { return reachOf(d).retracts() }
+	sends := task[schema.ActivityDelivery]{s.cfg.RemoteConfig, s.open, routeDelivery, deliver, retracts}
 
 	inbound := jobs.kind("federation_jobs", schema.FamilyFederationJob, social.IsRemote)
 	inbound.Backlog = &s.inbox.admission.backlog
@@ -68,6 +69,15 @@ func isFetch(j job) bool {
 		return true
 	}
 	return false
+}
+
+// isRetraction reports whether a job sends a Delete, an Undo or a Reject.
+func isRetraction(j job) bool {
+	switch j.Kind {
+	case schema.SendDeletion, schema.SendAccountEnded, schema.SendRevocation:
+		return true
+	}
+	return j.Ended || j.Undone != ""
 }
 
 // routeJob runs an account's jobs one at a time, in order. What waits for a slow server must not delay

@@ -91,7 +91,13 @@ func (s *survey) servers() (all []social.Server, _ error) {
 		all = append(all, schema.DecodeServer(e))
 		return nil
 	})
-	return all, cmp.Or(err, lookup.CountServers(ctx, s.cfg.Rows, all))
+	err = cmp.Or(err, lookup.CountServers(ctx, s.cfg.Rows, all))
+	for i, server := range all {
+		if !s.cfg.Rules.KnownFederation().Allows(server.Host) {
+			all[i].Backlog = 0 // what is held on purpose must raise no alert
+		}
+	}
+	return all, err
 }
 
 func metricsOf(servers []social.Server) (all []prometheus.Metric) {

@@ -16,7 +16,7 @@ func (c broadcaster) toRelays(ctx context.Context, topic string, d schema.Activi
 	accepted, err := c.acceptedRelays(ctx, wantsPosts)
 	var writes []store.Write
 	for _, r := range accepted {
-		if c.admit(r.URL) != nil || c.admit(r.Inbox) != nil {
+		if !c.mayQueue(reachOf(d), r.URL, r.Inbox) {
 			continue
 		}
 		d := d

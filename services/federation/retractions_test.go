@@ -25,6 +25,37 @@ func TestModerationAndDeletionReachOtherServers(t *testing.T) {
 	)
 }
 
+func TestWhatIsTakenBackReachesAServerOnceTheCommunityFederatesWithItAgain(t *testing.T) {
+	inboundCases(t, sharded, (*inboundWorld).retractionsWait)
+}
+
+func (w *inboundWorld) retractionsWait() {
+	a := w.follower("zoe")
+	reopen := func() { w.setMode(social.FederationOpen) }
+	for _, c := range []struct{ stop, resume func() }{
+		{func() { w.setMode(social.FederationOff) }, reopen},
+		{func() { w.setMode(social.FederationAllowList) }, reopen},
+		{func() { w.rule(a.Host, social.DomainSuspend) }, func() { w.rule(a.Host, social.DomainAllow) }},
+	} {
+		reposted := w.PostText("bob", 0, "reposted")
+		id, _ := w.write(client.NewPost{Text: "regretted"})
+		w.Succeeds(w.ada.Repost(w.ctx, reposted, ""))
+		w.Settle()
+		before := len(a.Inbox())
+
+		c.stop()
+		w.Succeeds(w.ada.DeletePost(w.ctx, id))
+		w.Succeeds(w.ada.Unrepost(w.ctx, reposted))
+		w.PostText("ada", 0, "meanwhile")
+		time.Sleep(time.Minute)
+		w.Equal("[]", typesSince(a, before))
+
+		c.resume()
+		time.Sleep(time.Minute)
+		w.Equal("[Delete Tombstone Undo Announce]", typesSince(a, before))
+	}
+}
+
 func TestAnAddressIsNeverGivenAway(t *testing.T) {
 	inboundCases(t, sharded,
 		(*inboundWorld).aFormerNameLeadsToItsAccount,

@@ -30,11 +30,12 @@ func (s *Service) Relays(ctx context.Context) ([]schema.Relay, error) {
 }
 
 // HasRelays reports whether a relay may want the members' public posts. One that is pending counts, because it may
-// have accepted since the rules were read. So does any that unreachable rules may have.
+// have accepted since the rules were read. So does any that unreachable rules may have. While federation is off, a
+// relay counts too, since deletions wait for it.
 func (s *Service) HasRelays(ctx context.Context) bool {
 	r := s.cached(ctx)
 	if !s.IsLoaded() {
 		return r.FederationDomain != ""
 	}
-	return r.Settings.Federation.On() && slices.ContainsFunc(r.domains.relays, func(r schema.Relay) bool { return r.State != social.RelayRejected })
+	return slices.ContainsFunc(r.domains.relays, func(r schema.Relay) bool { return r.State != social.RelayRejected })
 }
