@@ -11,6 +11,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
 )
@@ -374,16 +375,21 @@ func (w *inboundWorld) aNewAccountMayArriveBeforeTheDeletionIsApplied() {
 }
 
 func (w *inboundWorld) decisionsOfModeratorsOutliveADeletion() {
-	for _, act := range []social.Act{social.ActDelete, social.ActSuspend, social.ActSilence} {
+	for _, act := range []social.Act{social.ActDelete, social.ActSuspend, social.ActSilence, social.ActSensitive} {
 		old := w.known("far")
 		w.Succeeds(w.Operator().Moderate(w.ctx, social.NewAction{Action: act, User: idOf(old), Reason: "spam"}))
 		w.rest()
 		w.send(old, old.Activity("Delete", old.URI))
 		found, err := w.ada.Resolve(w.ctx, withNewKey(old).URI)
-		if act != social.ActSilence {
-			w.Refused(404, "")(found, err)
-		} else {
+		switch act {
+		case social.ActSilence:
 			w.Equal("silenced true", mustValue(found, err).User.Standing, found.User.ID != idOf(old))
+		case social.ActSensitive:
+			next := mustValue(found, err).User.ID
+			row := mustValue(w.Nodes[0].Store().Get(w.ctx, schema.User(next)))
+			w.Equal("true true", schema.IsSet(row, schema.FieldSensitized), next != idOf(old))
+		default:
+			w.Refused(404, "")(found, err)
 		}
 	}
 }

@@ -120,6 +120,9 @@ func inherited(former schema.Former) (fields []store.FieldValue) {
 	if former.Silenced {
 		fields = append(fields, schema.Flag(schema.FieldSilenced, true))
 	}
+	if former.Sensitive {
+		fields = append(fields, schema.Flag(schema.FieldSensitized, true))
+	}
 	return fields
 }
 
@@ -160,7 +163,10 @@ func (s *Service) DeleteRemote(ctx context.Context, u social.User, keys map[stri
 	if err != nil {
 		return fmt.Errorf("read user %s: %w", u.ID, err)
 	}
-	former := schema.Former{Keys: keys, Suspension: schema.TextOf(rows[0], schema.FieldSuspended), Silenced: schema.IsSet(rows[0], schema.FieldSilenced)}
+	former := schema.Former{
+		Keys: keys, Suspension: schema.TextOf(rows[0], schema.FieldSuspended),
+		Silenced: schema.IsSet(rows[0], schema.FieldSilenced), Sensitive: schema.IsSet(rows[0], schema.FieldSensitized),
+	}
 	ms := append(schema.UserRemoval(u), store.Mutation{Key: schema.FormerActor(u.ID), Op: store.Put, Value: schema.Document(former)})
 	if _, err := s.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("delete user %s: %w", u.ID, err)

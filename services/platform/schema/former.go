@@ -40,6 +40,7 @@ type Former struct {
 	// What moderators had decided applies to the next account too.
 	Suspension string `json:"suspension,omitempty"` // as in FieldSuspended
 	Silenced   bool   `json:"silenced,omitempty"`
+	Sensitive  bool   `json:"sensitive,omitempty"`
 }
 
 // HasAny reports whether one of some keys is retired.
