@@ -42,7 +42,7 @@ func (c broadcaster) announceTo(r relay, post string) schema.ActivityDelivery {
 
 // relayPost sends a member's new or changed post to the relays, if it belongs in public timelines.
 func (c outbox) relayPost(ctx context.Context, p social.Post, isUpdate bool) error {
-	if len(c.Federation.Relays()) == 0 || p.Visibility != social.Public || p.LocalOnly {
+	if len(c.Federation.Relays()) == 0 || !p.IsPublic() {
 		return nil
 	}
 	author, _, err := c.users.Inspect(ctx, p.Author)

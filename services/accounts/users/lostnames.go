@@ -12,8 +12,12 @@ import (
 	"grapevine/store"
 )
 
-// LostClaims reads reclaimPage accounts at once, and the former names of formerPage.
-const reclaimPage, formerPage = 5000, 100
+const (
+	// reclaimPage is the number of accounts that LostClaims reads at once.
+	reclaimPage = 5000
+	// formerPage is the number of accounts whose former names it reads at once.
+	formerPage = 100
+)
 
 // LostClaims returns the mutations that give the remaining members their usernames and former names back, where the
 // claims were in lost partitions. It fails unless all other partitions answer.

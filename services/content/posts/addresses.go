@@ -83,7 +83,7 @@ func (s *Service) Unresolved(p social.Post) []string {
 func (s *Service) federates(ctx context.Context, p social.Post) []store.FieldValue {
 	namesRemote := social.IsRemote(p.ReplyToAuthor) || slices.ContainsFunc(p.Mentions, social.IsRemote) ||
 		slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return social.IsRemote(e.User) })
-	isRelayed := p.Visibility == social.Public && !p.LocalOnly && s.federation != nil && s.federation.HasRelays(ctx)
+	isRelayed := p.IsPublic() && s.federation != nil && s.federation.HasRelays(ctx)
 	if namesRemote || isRelayed || s.mayConcernRemote(ctx, p) {
 		return []store.FieldValue{schema.Flag(schema.FieldFederates, true)}
 	}

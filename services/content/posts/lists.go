@@ -118,7 +118,7 @@ func topicsFor(f social.PostFilter) (topics []schema.Topic) {
 func (s *Service) reachesFor(ctx context.Context, viewer social.Identity, author string, f social.PostFilter) []schema.Reach {
 	reaches := []schema.Reach{schema.ForAll}
 	if viewer.IsLocal() {
-		reaches = append(reaches, schema.ForLocals)
+		reaches = append(reaches, schema.ForMembers)
 	}
 	if viewer.Anonymous() {
 		return reaches

@@ -75,7 +75,7 @@ func latestOpen(listed []store.Entry) (at time.Time) {
 
 // latestIn returns the time of an author's newest open post with one of some topics, or the zero time.
 func (s *Service) latestIn(ctx context.Context, author string, topics ...schema.Topic) (time.Time, error) {
-	ids, err := s.scanLists(ctx, author, listsFor(topics, schema.ForAll, schema.ForLocals), "", true, 1)
+	ids, err := s.scanLists(ctx, author, listsFor(topics, schema.ForAll, schema.ForMembers), "", true, 1)
 	if len(ids) == 0 {
 		return time.Time{}, err
 	}

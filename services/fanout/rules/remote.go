@@ -74,7 +74,7 @@ func (d *derivation) deletePost(ctx context.Context, id string, row crdt.Row) er
 		return err
 	}
 	ms := append(schema.PostRemoval(p.Author, id), present(schema.Pinned(p.Author, id), false))
-	if p.Visibility != social.Public {
+	if !p.IsPublic() {
 		ms = append(ms, present(schema.NeverPublic(id), true))
 	}
 	return d.add(ctx, ms...)

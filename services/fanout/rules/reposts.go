@@ -51,7 +51,7 @@ func duplicateReposts(k store.Key, row crdt.Row, stays string) (ms []store.Mutat
 // so they are looked for among the user's newest reposts.
 func (d *derivation) removeUndoneReposts(ctx context.Context, k store.Key, row crdt.Row) error {
 	user, original, _ := schema.Split(k)
-	reaches := []schema.Reach{schema.ForAll, schema.ForLocals}
+	reaches := []schema.Reach{schema.ForAll, schema.ForMembers}
 	if k.Family == schema.FamilyPrivatelyReposted {
 		reaches = []schema.Reach{schema.ForFollowers}
 	}

@@ -46,7 +46,7 @@ type Reach string
 // The reaches.
 const (
 	ForAll       Reach = "a"
-	ForLocals    Reach = "l" // all members
+	ForMembers   Reach = "l"
 	ForFollowers Reach = "f"
 	ForAuthor    Reach = "d"
 )
@@ -156,7 +156,7 @@ func reachOf(p *social.Post) Reach {
 	case p.Visibility == social.Followers:
 		return ForFollowers
 	case p.LocalOnly:
-		return ForLocals
+		return ForMembers
 	}
 	return ForAll
 }

@@ -501,10 +501,12 @@ func DecodeAudience(row crdt.Row) (Audience, error) {
 		return Audience{}, fmt.Errorf("audience: %w", err)
 	}
 	v, err := visibilityOf(row, rec.Visibility)
+	a := Audience{Visibility: v, Mentions: rec.Mentions, LocalOnly: IsSet(row, FieldLocalOnly)}
 	if err != nil || !IsSet(row, FieldDecided) {
-		return Audience{Visibility: v, Mentions: rec.Mentions, LocalOnly: IsSet(row, FieldLocalOnly)}, err
+		return a, err
 	}
 	var p social.Post
 	err = applyDecision(&p, row)
-	return Audience{Visibility: p.Visibility, Mentions: p.Recipients(), LocalOnly: IsSet(row, FieldLocalOnly)}, err
+	a.Visibility, a.Mentions = p.Visibility, p.Recipients()
+	return a, err
 }

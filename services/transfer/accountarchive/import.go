@@ -51,7 +51,7 @@ func (s *Service) ImportWith(ctx context.Context, r io.Reader, who social.Identi
 	im := &importer{Service: s, who: who, progress: progress, skips: map[[2]string]int{}, files: map[string]social.Media{}}
 	defer func() { _ = im.endFile(errCutOff) }() // in case the import failed or the file is truncated
 	im.done.Skipped, im.stepBegan = []social.Skip{}, time.Now()
-	im.relations, im.federates = im.newRelations(), s.domain(ctx) != ""
+	im.relations, im.federates = im.newRelations(), s.isFederating(ctx)
 	err = im.read(ctx, bufio.NewReader(r), kind)
 	if err == nil {
 		err = im.flush(ctx)
@@ -108,8 +108,12 @@ func isExport(file *bufio.Reader) bool {
 var errNoFile = social.InvalidField("body",
 	`must be an export, whose first line is {"type":%q,"version":%d,…}; Mastodon's archive, as zip or tar.gz; or a CSV file with addresses like ada@example.org, URLs or domains`, typeHeader, version)
 
-// maxDetail is the maximum size in bytes of the reported names of unknown accounts. andMore ends a longer list.
-const maxDetail, andMore = 4 << 10, ", …"
+const (
+	// maxDetail is the maximum size in bytes of the reported names of unknown accounts.
+	maxDetail = 4 << 10
+	// andMore ends a list of names that is longer.
+	andMore = ", …"
+)
 
 // importer is the state of an import. It collects items of one kind and imports them in batches.
 type importer struct {
@@ -216,7 +220,8 @@ func (im *importer) skip(kind, reason, detail string, line int) {
 		im.done.Skipped = append(im.done.Skipped, social.Skip{Type: kind, Reason: reason, Line: line, Detail: detail})
 	}
 	s := &im.done.Skipped[i]
-	if s.Count++; !known || reason != social.SkipNoSuchUser || strings.HasSuffix(s.Detail, andMore) {
+	s.Count++
+	if !known || reason != social.SkipNoSuchUser || strings.HasSuffix(s.Detail, andMore) {
 		return
 	}
 	if len(s.Detail) < maxDetail {

@@ -13,7 +13,7 @@ import (
 // another community. It is empty unless the community federates.
 func (s *Service) uris(ctx context.Context, ids []string) (map[string]string, error) {
 	uris := map[string]string{}
-	if len(ids) == 0 || s.domain(ctx) == "" {
+	if len(ids) == 0 || !s.isFederating(ctx) {
 		return uris, nil
 	}
 	keys := make([]store.Key, len(ids))

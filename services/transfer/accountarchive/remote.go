@@ -49,6 +49,8 @@ func (s *Service) domain(ctx context.Context) string {
 	return strings.TrimPrefix(s.Federation.Base(), "https://")
 }
 
+func (s *Service) isFederating(ctx context.Context) bool { return s.domain(ctx) != "" }
+
 // hosts returns the hosts of members' addresses, the preferred one first.
 func (s *Service) hosts(ctx context.Context) []string {
 	hosts := []string{s.domain(ctx)}

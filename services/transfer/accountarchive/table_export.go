@@ -15,7 +15,7 @@ func (s *Service) ExportTable(ctx context.Context, who social.Identity, ref, kin
 	if err := s.Check(ctx, who, ref, kind); err != nil {
 		return nil, err
 	}
-	t := &tableWriter{Service: s, who: who, hosts: s.hosts(ctx), federates: s.domain(ctx) != ""}
+	t := &tableWriter{Service: s, who: who, hosts: s.hosts(ctx), federates: s.isFederating(ctx)}
 	var err error
 	switch kindOf[kind] {
 	case typeFollowing:

@@ -165,7 +165,7 @@ func (l Loss) Reconcile(ctx context.Context, e, saved store.Entry) ([]store.Muta
 	return nil, nil
 }
 
-// addName gives an account a name that it has claimed since the backup. Of several, it bears the last and keeps all.
+// addName gives an account a name that it has claimed since the backup. The last of several is its username.
 func (l Loss) addName(
 	ctx context.Context, account store.Entry, name string, claim crdt.Birth,
 ) ([]store.Mutation, error) {
