@@ -267,7 +267,8 @@ func (f *surface) members(schema *apiSchema, broken, value string) []member {
 			m.value = value
 		}
 		// "to" is only valid with one visibility, some fields with one action or without "post", and a report's "rules" with one reason.
-		dependent := name == "to" || schema.Properties["reason"] != nil &&
+		// "keep_created" needs a single key.
+		dependent := name == "to" || name == "keep_created" || schema.Properties["reason"] != nil &&
 			slices.Contains(strings.Fields("assignee rules ends_at only media confirm message channel object profile"), name)
 		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 && !dependent {
 			all = append(all, m)
