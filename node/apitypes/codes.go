@@ -76,7 +76,7 @@ func CodeGroups() []CodeGroup {
 			{"sso_unavailable", "The provider of single sign-on cannot be reached."},
 			{"sso_already_linked", "The person or the account already has another link to single sign-on."},
 			{"email_code_invalid", "The code for a reset or a confirmation is wrong, used or expired."},
-			{"email_not_set_up", "The community has no mail server, to send a reset code or confirm an address."},
+			{"email_not_set_up", "The community has no mail server, so a reset code must come from an admin."},
 		}},
 		{"Sign-ups", "These come from signing up, and from changing a username or an email address.", []CodeMeaning{
 			{"sign_up_closed", "The community takes no new accounts."},

@@ -20,7 +20,7 @@ var choices = map[string]int{
 	"consistency.GetConfirmed":    16,
 	"consistency.Latest":          12,
 	"consistency.LatestOf":        1,
-	"consistency.Majority":        40,
+	"consistency.Majority":        41,
 	"consistency.WriteEverywhere": 12,
 	"store.All":                   3,
 	"store.Everyone":              2,
